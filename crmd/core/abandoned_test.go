@@ -38,6 +38,7 @@ func abandonFencing(t *testing.T) (c *cluster, target *simNode) {
 // This test checks that the DC accepts a successful result that arrives for an abandoned fencing operation. The
 // cluster must recover the resources without fencing the target a second time.
 func TestDCAcceptsAFencingThatSucceedsAfterBeingAbandoned(t *testing.T) {
+	parallel(t)
 	c, target := abandonFencing(t)
 	c.runFor(time.Minute)
 	c.awaitRecovery(time.Minute)
@@ -49,6 +50,7 @@ func TestDCAcceptsAFencingThatSucceedsAfterBeingAbandoned(t *testing.T) {
 // again. The fence device powers off the target. Before the device reports its result, the target boots and is
 // isolated by a second partition. The cluster must then fence the target a second time.
 func TestResultOfAnAbandonedFencingIsIgnoredIfTheTargetHasRebooted(t *testing.T) {
+	parallel(t)
 	c, target := abandonFencing(t)
 	c.runFor(3 * time.Second)
 	c.boot(target.i)

@@ -35,7 +35,8 @@ func (c *cluster) bootWithoutController(i int) {
 // and then rejoins the ring without starting its controller. The test then adds a resource, which must start
 // within 30 seconds.
 func TestResourcesStartDespiteNodeWithoutController(t *testing.T) {
-	for _, config := range []string{unfencedConfig(), fencedConfig()} {
+	parallel(t)
+	for _, config := range variants(t, []string{unfencedConfig(), fencedConfig()}) {
 		c := formedCluster(t, 2400, config)
 		n := c.nodes[(c.dc().i+1)%3]
 		c.crash(n.i)
@@ -54,7 +55,8 @@ func TestResourcesStartDespiteNodeWithoutController(t *testing.T) {
 // success. This test uses a false report. The fenced node must stop its resources and leave the cluster. The other
 // nodes then start those resources.
 func TestFencedButRunningNodeStopsItsResources(t *testing.T) {
-	for seed := range uint64(6) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(6)) {
 		c := formedCluster(t, 2300+seed, fencedConfig())
 		c.devicesLie = true
 		target := c.nodes[c.runningOn("r0")[4]-'1']
@@ -70,6 +72,7 @@ func TestFencedButRunningNodeStopsItsResources(t *testing.T) {
 // machines boot, but node3 does not start its controller. The cluster cannot know which resources run on node3. It
 // must therefore fence node3 before starting any resource, as if node3 were not in the ring.
 func TestNodeWithoutControllerIsFencedAtStartup(t *testing.T) {
+	parallel(t)
 	config := strings.Replace(fencedConfig(), "<nodes/>",
 		`<nodes><node id="1" uname="node1"/><node id="2" uname="node2"/><node id="3" uname="node3"/></nodes>`, 1)
 	c := newCluster(t, 2410, 3, config)
@@ -87,7 +90,8 @@ func TestNodeWithoutControllerIsFencedAtStartup(t *testing.T) {
 // This test checks that a fenced node resets its own machine if it cannot stop a resource. The fence device
 // falsely reports success, so the node keeps running and tries to stop r0. The stop either fails or hangs.
 func TestFencedNodeResetsItselfAfterFailedStop(t *testing.T) {
-	for seed := range uint64(4) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(4)) {
 		c := formedCluster(t, 2420+seed, fencedConfig())
 		c.devicesLie = true
 		on := c.runningOn("r0")
@@ -109,6 +113,7 @@ func TestFencedNodeResetsItselfAfterFailedStop(t *testing.T) {
 // success. Without a controller, the node cannot stop its own resources. The cluster must therefore not recover r0
 // until the node has left the ring.
 func TestFencingIsUnconfirmedWhileTargetStaysInRing(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 2430, fencedConfig())
 	c.devicesLie = true
 	n := c.nodes[c.runningOn("r0")[4]-'1']
@@ -135,8 +140,9 @@ func withStorageFencing(config string) string {
 // the machine running. There are three cases. In the first, the controller of the fenced node stops all its
 // resources. In the second, a stop hangs. In the third, the fenced node has no controller.
 func TestResourcesRecoverAfterStorageFencing(t *testing.T) {
+	parallel(t)
 	config := withStorageFencing(fencedConfig())
-	for _, how := range []string{"stops", "hangs", "has no controller"} {
+	for _, how := range variants(t, []string{"stops", "hangs", "has no controller"}) {
 		c := newCluster(t, 2450, 3, config)
 		for i := range c.nodes {
 			c.boot(i)
@@ -166,6 +172,7 @@ func TestResourcesRecoverAfterStorageFencing(t *testing.T) {
 // This test checks that a node is fenced if it joins the ring but its controller does not start within
 // node-pending-timeout.
 func TestPendingNodeIsFencedAfterTheTimeout(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 2460, strings.Replace(fencedConfig(), `<nvpair id="o1"`,
 		`<nvpair id="o9" name="node-pending-timeout" value="1min"/><nvpair id="o1"`, 1))
 	n := c.nodes[(c.dc().i+1)%3]

@@ -17,6 +17,7 @@ import (
 // of the fencing, which switched the supplies off. It therefore cannot tell whether the fencing applies to its current
 // boot or to an earlier boot.
 func TestRebootedNodeStaysInTheClusterIfItBecomesDCDuringItsFencing(t *testing.T) {
+	parallel(t)
 	config := strings.NewReplacer(
 		"</resources>", `<primitive id="second" class="stonith" type="`+harmlessAgent+`"/></resources>`,
 		"<constraints/>", `<constraints/>

@@ -16,6 +16,7 @@ import (
 // fencing. An alert for a resource operation is sent by the node that ran the operation. An alert for an attribute
 // change is sent by the DC.
 func TestAlertsAreSentForClusterEvents(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 2500, fencedConfig())
 	c.configure("configuration", `<configuration><alerts><alert id="a" path="/a"/><alert id="b" path="/b"><select><select_attributes><attribute id="b1" name="load"/></select_attributes></select></alert></alerts></configuration>`)
 	c.sentAlerts = nil

@@ -61,7 +61,8 @@ func (c *cluster) wantR0On(node string) {
 }
 
 func TestAbandonedMigrationStopsResourceOnTargetNode(t *testing.T) {
-	for _, target := range []string{"node2", "far", "inner"} {
+	parallel(t)
+	for _, target := range variants(t, []string{"node2", "far", "inner"}) {
 		t.Run(target, func(t *testing.T) {
 			c := clusterMidMigration(t, target)
 			c.abandonMigration(target)
@@ -71,7 +72,8 @@ func TestAbandonedMigrationStopsResourceOnTargetNode(t *testing.T) {
 }
 
 func TestResourceRecoversIfSourceCrashesDuringMigration(t *testing.T) {
-	for _, target := range []string{"node2", "far", "inner"} {
+	parallel(t)
+	for _, target := range variants(t, []string{"node2", "far", "inner"}) {
 		t.Run(target, func(t *testing.T) {
 			c := clusterMidMigration(t, target)
 			c.crash(2)

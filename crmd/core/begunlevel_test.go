@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // levelCluster returns a cluster with two fence devices and one fencing level. The device named "fence" powers off
@@ -47,6 +48,7 @@ func (c *cluster) wantNoFencings() {
 // fencing level starts with a heuristic device (fence_heuristics_ping), which only checks a condition. The fencing
 // must be canceled even though the heuristic device has already succeeded.
 func TestDelayedFencingIsCanceledWhenTargetRejoins(t *testing.T) {
+	parallel(t)
 	withControl(t, "heuristic", func(t *testing.T, hasHeuristic bool) {
 		c := heuristicCluster(t, hasHeuristic)
 		c.split(map[int]int{(c.dc().i + 1) % 3: 1})
@@ -66,6 +68,7 @@ func TestDelayedFencingIsCanceledWhenTargetRejoins(t *testing.T) {
 // (fence_heuristics_ping), which only checks a condition. The fencing must be canceled even though the heuristic
 // device has already succeeded.
 func TestDelayedFencingIsCanceledByCleanup(t *testing.T) {
+	parallel(t)
 	withControl(t, "heuristic", func(t *testing.T, hasHeuristic bool) {
 		c := heuristicCluster(t, hasHeuristic)
 		c.failStopOn(c.nodes[(c.dc().i+1)%3])
@@ -81,6 +84,7 @@ func TestDelayedFencingIsCanceledByCleanup(t *testing.T) {
 // partition changes: the DC is isolated, and the target forms a majority with the third node. The target must not
 // be fenced, even if a heuristic device (fence_heuristics_ping) in the same fencing level has already succeeded.
 func TestDelayedFencingIsCanceledWhenQuorumIsLost(t *testing.T) {
+	parallel(t)
 	withControl(t, "heuristic", func(t *testing.T, hasHeuristic bool) {
 		c := heuristicCluster(t, hasHeuristic)
 		runner := c.dc()
@@ -101,6 +105,7 @@ func TestDelayedFencingIsCanceledWhenQuorumIsLost(t *testing.T) {
 // another node, even if a heuristic device (fence_heuristics_ping) in the same fencing level has already
 // succeeded.
 func TestFailedFencingIsNotRetriedAfterTargetRejoins(t *testing.T) {
+	parallel(t)
 	withControl(t, "heuristic", func(t *testing.T, hasFirst bool) {
 		c := levelCluster(t, "fence_heuristics_ping", hasFirst)
 		target := (c.dc().i + 1) % 3
@@ -125,6 +130,7 @@ func TestFailedFencingIsNotRetriedAfterTargetRejoins(t *testing.T) {
 // and each time boots the node at a different moment within a few milliseconds of the report. For comparison, the
 // subtest "control" boots the node a full second before or after the report.
 func TestRebootedNodeIgnoresFencingResultWhileJoining(t *testing.T) {
+	parallel(t)
 	const answerDelay = 10 * time.Second
 	run := func(t *testing.T, lead time.Duration) {
 		c := newCluster(t, 1, 3, fencedConfig()).bootAndSettle()
@@ -143,7 +149,7 @@ func TestRebootedNodeIgnoresFencingResultWhileJoining(t *testing.T) {
 	}
 	t.Run("control", func(t *testing.T) { run(t, time.Second); run(t, -time.Second) })
 	t.Run("same moment", func(t *testing.T) {
-		for lead := -4 * time.Millisecond; lead < 10*time.Millisecond; lead += 500 * time.Microsecond {
+		for lead := -4 * time.Millisecond; lead < 10*time.Millisecond; lead += tier.Pick(5*time.Millisecond, 500*time.Microsecond) {
 			run(t, lead)
 		}
 	})

@@ -12,6 +12,7 @@ import (
 // daemon during the delay. Without its messaging daemon, that node could not notice that the target has rejoined
 // or that quorum has been lost.
 func TestDelayedFencingIsCanceledWhenMessagingDaemonDies(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 	c.configure("resources", deviceParameter("pcmk_delay_base", "20s"))
 	dc := c.dc()

@@ -16,14 +16,15 @@ import (
 // If node3 is known to have booted before the fence agent started, the first fencing is sufficient. If node3
 // booted later, or if its boot time is unknown, it must be fenced a second time.
 func TestStartupFencingIsRepeatedOnlyIfTheTargetMayHaveBootedSince(t *testing.T) {
-	for name, tc := range map[string]struct {
+	parallel(t)
+	for name, tc := range namedVariants(t, map[string]struct {
 		bootAge  time.Duration
 		fencings int
 	}{
 		"up before the agent started":    {bootAge: time.Hour, fencings: 1},
 		"booted after the agent started": {bootAge: time.Second, fencings: 2},
 		"unknown":                        {fencings: 2},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 2410, 3, strings.Replace(fencedConfig(), "<nodes/>",
 				`<nodes><node id="1" uname="node1"/><node id="2" uname="node2"/><node id="3" uname="node3"/></nodes>`, 1))

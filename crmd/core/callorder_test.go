@@ -16,6 +16,7 @@ import (
 // record of that failure must get a call ID from the new sequence. A high call ID from the old sequence would make the
 // failure look newer than its own recovery. The cluster would then recover the resource a second time.
 func TestInjectedFailureIsRecoveredOnceAfterCallIDsAreReset(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, onlyR0OnNode3(fencedConfig())).bootAndSettle()
 	n := c.nodes[2]
 	// Start with a high call ID, as on a node that has been up for a long time.

@@ -21,7 +21,8 @@ func (c *twoMonitors) editMonitor(id, attributes string) {
 // administrator disables monitor B for 30 seconds, and later makes r0 managed again. The cluster must then recover
 // r0, because monitor A is still failing.
 func TestDisablingOneMonitorDoesNotClearOtherFailures(t *testing.T) {
-	for _, name := range []string{"control without the pause", "control without the failure of B", "scenario"} {
+	parallel(t)
+	for _, name := range variants(t, []string{"control without the pause", "control without the failure of B", "scenario"}) {
 		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
 			c.setMeta("r0", "is-managed", "false")
 			c.report(monitorA, 1)
@@ -49,7 +50,8 @@ func TestDisablingOneMonitorDoesNotClearOtherFailures(t *testing.T) {
 // recovery. Later, monitor A reports "degraded", and an administrator turns maintenance mode on and off. The cluster
 // must not restart r0.
 func TestDegradedMonitorResultDoesNotReviveAnOldFailure(t *testing.T) {
-	for name, rc := range map[string]int{"control": 0, "degraded": 190} {
+	parallel(t)
+	for name, rc := range namedVariants(t, map[string]int{"control": 0, "degraded": 190}) {
 		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
 			c.setMeta("r0", "is-managed", "false")
 			c.report(monitorA, 1)
@@ -78,6 +80,7 @@ func TestDegradedMonitorResultDoesNotReviveAnOldFailure(t *testing.T) {
 // mode on and off. Next, monitor B, which has on-fail=ignore, fails. When r0 becomes managed again, node1 must be
 // fenced for the failure of monitor A.
 func TestMonitorFailureStillCausesFencingAfterMonitorIsRestarted(t *testing.T) {
+	parallel(t)
 	replacements := map[string]func(c *twoMonitors){
 		"control without a replacement": func(*twoMonitors) {},
 		"timeout":                       func(c *twoMonitors) { c.editMonitor("r0a", `timeout="40s"`) },
@@ -87,8 +90,8 @@ func TestMonitorFailureStillCausesFencingAfterMonitorIsRestarted(t *testing.T) {
 			c.nodes[0].changeOption("maintenance-mode", "false")
 		},
 	}
-	for name, replace := range replacements {
-		for suffix, rc := range map[string]int{", control without B's failure": 0, ", B fails": 1} {
+	for name, replace := range namedVariants(t, replacements) {
+		for suffix, rc := range namedVariants(t, map[string]int{", control without B's failure": 0, ", B fails": 1}) {
 			withTwoMonitors(t, name+suffix, "fence", "ignore", func(t *testing.T, c *twoMonitors) {
 				c.setMeta("r0", "is-managed", "false")
 				c.noteFencingCause("node1")
@@ -114,8 +117,9 @@ func TestMonitorFailureStillCausesFencingAfterMonitorIsRestarted(t *testing.T) {
 // r0 runs on the remote node "far". Monitor A, which has on-fail=fence, fails once and then succeeds again. While
 // the fence device waits for its delay to pass, monitor B fails too. The remote node must still be fenced.
 func TestRemoteNodeIsStillFencedWhenSecondMonitorFails(t *testing.T) {
+	parallel(t)
 	const ops = `<op id="r0a" name="monitor" interval="4s" on-fail="fence"/><op id="r0b" name="monitor" interval="5s"/>`
-	for name, rc := range map[string]int{"control": 0, "scenario": 1} {
+	for name, rc := range namedVariants(t, map[string]int{"control": 0, "scenario": 1}) {
 		t.Run(name, func(t *testing.T) {
 			base := withEditedRemotes(t, `<op id="r0m" name="monitor" interval="10s"/>`, ops)
 			c := &twoMonitors{base, map[time.Duration]int{}, map[time.Duration]int{}}

@@ -55,7 +55,8 @@ func (c *cluster) acceptsCertificate(op lrmd.Op, node string) bool {
 }
 
 func TestClusterRecordsWhyAResourceIsSafeToStart(t *testing.T) {
-	for _, row := range []struct {
+	parallel(t)
+	for _, row := range variants(t, []struct {
 		config string
 		fault  func(*cluster, int)
 		want   string
@@ -65,7 +66,7 @@ func TestClusterRecordsWhyAResourceIsSafeToStart(t *testing.T) {
 		{unfencedConfig(), (*cluster).requestShutdown, "[probe-negative stopped]"},
 		{strings.ReplaceAll(fencedConfig(), "<constraints/>", `<constraints/><rsc_defaults><meta_attributes id="d">
 			<nvpair id="d1" name="requires" value="quorum"/></meta_attributes></rsc_defaults>`), (*cluster).crash, "[probe-negative waived]"},
-	} {
+	}) {
 		c := formedCluster(t, 9, strings.Replace(row.config, "<constraints/>",
 			`<constraints><rsc_location id="l" rsc-pattern="r." node="node1" score="5"/></constraints>`, 1))
 		row.fault(c, 0)
@@ -79,7 +80,8 @@ func TestClusterRecordsWhyAResourceIsSafeToStart(t *testing.T) {
 // the graph by removing the dependencies of all start actions, so the starts wait neither for stops nor for
 // fencing. The nodes must refuse those starts, and a refused start must not count as a resource failure.
 func TestFaultyTransitionCannotStartResourceOnTwoNodes(t *testing.T) {
-	for _, fault := range []func(*cluster, int){(*cluster).requestShutdown, func(c *cluster, i int) { c.split(map[int]int{i: 1}) }} {
+	parallel(t)
+	for _, fault := range variants(t, []func(*cluster, int){(*cluster).requestShutdown, func(c *cluster, i int) { c.split(map[int]int{i: 1}) }}) {
 		c := formedCluster(t, 10, fencedConfig())
 		c.faultyPlans, c.slow["r0 stop"] = true, 5*time.Second
 		c.schedule = func(root *etree.Element, now time.Time) (*graph.Graph, pengine.Reply) {

@@ -17,7 +17,8 @@ import (
 // in the ring. Clients such as a lock manager take a successful fencing to mean that the machine is off. A machine
 // that is in the ring is not off, even if the cluster runs no resources there.
 func TestFencingRequestFailsIfTargetStaysInRing(t *testing.T) {
-	for title, prepare := range map[string]func(*cluster, *simNode){
+	parallel(t)
+	for title, prepare := range namedVariants(t, map[string]func(*cluster, *simNode){
 		"member":              func(*cluster, *simNode) {},
 		"controller has died": func(c *cluster, n *simNode) { c.killCRM(n.i, time.Hour) },
 		"only in the ring": func(c *cluster, n *simNode) {
@@ -26,8 +27,8 @@ func TestFencingRequestFailsIfTargetStaysInRing(t *testing.T) {
 			c.bootWithoutController(n.i)
 			c.runFor(10 * time.Second)
 		},
-	} {
-		for _, lies := range []bool{false, true} {
+	}) {
+		for _, lies := range variants(t, []bool{false, true}) {
 			c := formedCluster(t, 640, fencedConfig())
 			c.devicesLie = lies
 			client, target := c.nodes[(c.dc().i+1)%3], c.nodes[(c.dc().i+2)%3]
@@ -47,6 +48,7 @@ func TestFencingRequestFailsIfTargetStaysInRing(t *testing.T) {
 // This test checks that a client's fencing request succeeds if the target reboots so quickly that the other nodes
 // never see a ring without the target. The target runs no controller before or after the reboot.
 func TestFencingRequestSucceedsIfTargetRebootsQuickly(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 641, fencedConfig())
 	c.devicesLie = true
 	client, target := c.nodes[(c.dc().i+1)%3], c.nodes[(c.dc().i+2)%3]

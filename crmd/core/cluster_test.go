@@ -52,11 +52,13 @@ func formedCluster(t *testing.T, seed uint64, config string) *cluster {
 }
 
 func TestResourcesStartAtOnceWhenAllNodesArePresent(t *testing.T) {
+	parallel(t)
 	formedCluster(t, 1, unfencedConfig())
 }
 
 func TestResourcesFailOverWhenNodeIsLost(t *testing.T) {
-	for i := range 3 {
+	parallel(t)
+	for i := range variantsBelow(t, 3) {
 		c := formedCluster(t, uint64(10+i), unfencedConfig())
 		c.crash(i)
 		took := c.waitFor("failover", 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
@@ -68,8 +70,9 @@ func TestResourcesFailOverWhenNodeIsLost(t *testing.T) {
 }
 
 func TestResourcesKeepRunningWhenOnlyTheControllerIsKilled(t *testing.T) {
-	for i := range 3 {
-		for _, config := range []string{unfencedConfig(), fencedConfig()} {
+	parallel(t)
+	for i := range variantsBelow(t, 3) {
+		for _, config := range variants(t, []string{unfencedConfig(), fencedConfig()}) {
 			c := formedCluster(t, uint64(20+i), config)
 			starts := c.check.starts
 			c.killCRM(i, 100*time.Millisecond)
@@ -84,6 +87,7 @@ func TestResourcesKeepRunningWhenOnlyTheControllerIsKilled(t *testing.T) {
 }
 
 func TestFencingPrecedesRecoveryOnOtherNodes(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 30, fencedConfig())
 	c.crash(0)
 	c.waitFor("failover", 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
@@ -93,6 +97,7 @@ func TestFencingPrecedesRecoveryOnOtherNodes(t *testing.T) {
 }
 
 func TestNothingStartsWhileFencingFails(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 31, fencedConfig())
 	works := false
 	c.fenceOK = func(string) bool { return works }
@@ -129,6 +134,7 @@ func TestNothingStartsWhileFencingFails(t *testing.T) {
 }
 
 func TestFailedMonitorRestartsTheResource(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 40, unfencedConfig())
 	on := c.runningOn("r0")
 	n := c.nodes[on[4]-'1']
@@ -143,6 +149,7 @@ func TestFailedMonitorRestartsTheResource(t *testing.T) {
 }
 
 func TestFailedStartMovesTheResource(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 41, 3, unfencedConfig())
 	c.failures["r0 start node1"] = 1
 	for i := range c.nodes {
@@ -152,7 +159,8 @@ func TestFailedStartMovesTheResource(t *testing.T) {
 }
 
 func TestNodeStopsResourcesBeforeLeaving(t *testing.T) {
-	for i := range 3 {
+	parallel(t)
+	for i := range variantsBelow(t, 3) {
 		c := formedCluster(t, uint64(50+i), unfencedConfig())
 		n := c.nodes[i]
 		n.handleEvent(step.Shutdown{Token: 9999})
@@ -171,8 +179,9 @@ func TestNodeStopsResourcesBeforeLeaving(t *testing.T) {
 // This test checks that a node is not fenced if its machine powers off right after its controller has shut down
 // cleanly. The DC must not consider that node lost, even if the node was the previous DC.
 func TestPowerOffAfterCleanShutdownCausesNoFencing(t *testing.T) {
-	for i := range 3 {
-		for _, off := range []time.Duration{0, 3 * time.Millisecond, 20 * time.Millisecond, time.Second} {
+	parallel(t)
+	for i := range variantsBelow(t, 3) {
+		for _, off := range variants(t, []time.Duration{0, 3 * time.Millisecond, 20 * time.Millisecond, time.Second}) {
 			c := formedCluster(t, uint64(80+i), fencedConfig())
 			n := c.nodes[i]
 			n.shutDown()
@@ -189,7 +198,8 @@ func TestPowerOffAfterCleanShutdownCausesNoFencing(t *testing.T) {
 }
 
 func TestRebootedNodeJoinsAgain(t *testing.T) {
-	for _, config := range []string{unfencedConfig(), fencedConfig()} {
+	parallel(t)
+	for _, config := range variants(t, []string{unfencedConfig(), fencedConfig()}) {
 		c := formedCluster(t, 60, config)
 		c.crash(1)
 		c.waitFor("failover", 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
@@ -204,6 +214,7 @@ func TestRebootedNodeJoinsAgain(t *testing.T) {
 }
 
 func TestSimultaneousShutdownOfAllNodesSucceeds(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 71, unfencedConfig())
 	for _, n := range c.nodes {
 		n.handleEvent(step.Shutdown{Token: 9999})
@@ -224,6 +235,7 @@ func TestSimultaneousShutdownOfAllNodesSucceeds(t *testing.T) {
 }
 
 func TestShutdownWithoutDCStopsLocalResources(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 72, unfencedConfig())
 	on := c.runningOn("r0")
 	n := c.nodes[on[4]-'1']
@@ -239,7 +251,8 @@ func TestShutdownWithoutDCStopsLocalResources(t *testing.T) {
 // This test checks that the majority partition gives an isolated node time to stop its resources when fencing is
 // disabled. The DC of the majority must wait for that time before it starts the resources elsewhere.
 func TestMajorityWaitsUntilIsolatedNodeStopsResources(t *testing.T) {
-	for seed := range uint64(30) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(30)) {
 		c := formedCluster(t, 100+seed, unfencedConfig())
 		cut := int(seed % 3)
 		c.split(map[int]int{cut: 1})
@@ -262,7 +275,8 @@ func TestMajorityWaitsUntilIsolatedNodeStopsResources(t *testing.T) {
 // is isolated, and A and C form a new majority. The new majority must wait for B to stop its resources. Although A
 // lost contact with B long ago, B has only just lost quorum.
 func TestNewMajorityWaitsUntilOldMajorityStopsResources(t *testing.T) {
-	for seed := range uint64(10) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(10)) {
 		c := formedCluster(t, 130+seed, unfencedConfig())
 		alone, next := c.dc().i, (c.dc().i+1)%3
 		c.split(map[int]int{alone: 1})
@@ -279,7 +293,8 @@ func TestNewMajorityWaitsUntilOldMajorityStopsResources(t *testing.T) {
 // test kills a node's controller while r0 is slowly starting on that node, and then puts the node in standby. The
 // resource r0 must move to another node, and must never be active on two nodes at once.
 func TestRestartedControllerReportsAStartThatIsStillRunning(t *testing.T) {
-	for seed := range uint64(10) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(10)) {
 		c := newCluster(t, 200+seed, 3, unfencedConfig())
 		for i := range c.nodes {
 			c.boot(i)
@@ -304,12 +319,13 @@ func TestRestartedControllerReportsAStartThatIsStillRunning(t *testing.T) {
 // joining node sends its operation history to the DC, and the history is written to the CIB a little later. The
 // test varies the timing so that a resource start completes after the history is sent but before it is written.
 func TestOperationResultIsNotLostDuringJoin(t *testing.T) {
+	parallel(t)
 	here := ""
 	for _, r := range all {
 		here += fmt.Sprintf(`<rsc_location id="l%s" rsc="%s" node="node3" score="1000"/>`, r, r)
 	}
 	config := strings.Replace(unfencedConfig(), "<constraints/>", "<constraints>"+here+"</constraints>", 1)
-	for at := range 60 {
+	for at := range variantsBelow(t, 60) {
 		c := newCluster(t, 300+uint64(at), 3, config)
 		c.slow["r0 start"], c.slow["r1 start"], c.slow["r2 start"] = time.Second, 1003*time.Millisecond, 1010*time.Millisecond
 		c.writeTakes["node2"] = 20 * time.Millisecond // Slow down the CIB writes of node2, the next DC.

@@ -20,6 +20,7 @@ import (
 // partition. The DC resumes and announces the outdated confirmation. The cluster must nevertheless fence the
 // target.
 func TestLateFencingConfirmationIsIgnoredAfterReboot(t *testing.T) {
+	parallel(t)
 	c, dc, witness, host := idleDCCluster(t)
 	c.deadDevice = "fence"
 	c.crash(host.i)
@@ -58,6 +59,7 @@ func TestLateFencingConfirmationIsIgnoredAfterReboot(t *testing.T) {
 }
 
 func TestManualFencingConfirmationGetsAReplyEvenIfTheDCCrashes(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 31, fencedConfig())
 	dc := c.dc()
 	client, lost := c.nodes[(dc.i+1)%3], c.nodes[(dc.i+2)%3]

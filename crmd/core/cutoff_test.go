@@ -13,8 +13,9 @@ import (
 )
 
 func TestStorageFencingStateSurvivesControllerRestarts(t *testing.T) {
-	for _, wholeStack := range []bool{false, true} {
-		for _, pause := range []time.Duration{5 * time.Second, 0} {
+	parallel(t)
+	for _, wholeStack := range variants(t, []bool{false, true}) {
+		for _, pause := range variants(t, []time.Duration{5 * time.Second, 0}) {
 			t.Run(fmt.Sprint(wholeStack, pause), func(t *testing.T) {
 				c := newCluster(t, 1, 3, fabricConfig("fence")).bootAndSettle()
 				n := c.nodes[c.runningOn("r0")[4]-'1']

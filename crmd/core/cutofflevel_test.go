@@ -41,7 +41,8 @@ func harmlessConfig(level string) string {
 // This test checks that a node counts as fenced from storage after a fencing level has run both a storage device
 // and a power device. The order of the two devices in the level must not matter.
 func TestStorageFencingIsRecordedRegardlessOfDeviceOrder(t *testing.T) {
-	for _, level := range []string{"port,fence", "fence,port"} {
+	parallel(t)
+	for _, level := range variants(t, []string{"port,fence", "fence,port"}) {
 		t.Run(level, func(t *testing.T) {
 			c, n := cutOffNode3(t, harmlessConfig(level))
 			c.returnWithRunningServices(n)
@@ -51,6 +52,7 @@ func TestStorageFencingIsRecordedRegardlessOfDeviceOrder(t *testing.T) {
 
 // This test checks that a node remains fenced from storage after a client has switched the node's power on.
 func TestStorageFencingPersistsAfterSwitchingPowerOn(t *testing.T) {
+	parallel(t)
 	// Configure the power switch as the second fencing level, so that the client's "on"
 	// request succeeds. The storage device in the first level cannot run "on" for an absent
 	// node.
@@ -68,6 +70,7 @@ func TestStorageFencingPersistsAfterSwitchingPowerOn(t *testing.T) {
 }
 
 func TestNewDCUnfencesPartlyFencedNode(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2603, 3, fabricConfig("fence,port")).bootAndSettle()
 	former := c.dc()
 	n, client := c.nodes[(former.i+1)%3], c.nodes[(former.i+2)%3]
@@ -87,6 +90,7 @@ func TestNewDCUnfencesPartlyFencedNode(t *testing.T) {
 // the cluster does not unfence nodes automatically. The cluster must list the fenced node as awaiting unfencing
 // until an administrator unfences the node.
 func TestManualUnfencingEndsStorageFencing(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, strings.Replace(fencedConfig(), "fence_sim", "fence_disk", 1)).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%3]
 	c.dc().handleEvent(step.Fence{Token: 7777, Node: n.name, Action: "off"})

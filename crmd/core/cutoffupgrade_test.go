@@ -17,6 +17,7 @@ import (
 //
 // At the time of the fencing, the nodes ran release 70c3bf3, which did not set the cut_off attribute.
 func TestUpgradeDoesNotUnfenceNodeThatStillRunsServices(t *testing.T) {
+	parallel(t)
 	upgraded := []int{0, 1, 3, 4}
 	c := newCluster(t, 986, 5, withStorageFencing(preferNode(fencedConfig(), "node3", "r0"))).bootAndSettle()
 	c.killCRM(2, time.Hour)

@@ -15,6 +15,7 @@ import (
 )
 
 func TestDCHandsOverIfItLosesTheSchedulerOrTransitionEngine(t *testing.T) {
+	parallel(t)
 	for _, daemon := range []step.Daemon{step.SchedulerDaemon, step.TransitionDaemon} {
 		c := formedCluster(t, 1, fencedConfig())
 		old, starts := c.dc(), c.check.starts
@@ -32,6 +33,7 @@ func TestDCHandsOverIfItLosesTheSchedulerOrTransitionEngine(t *testing.T) {
 }
 
 func TestDCRoleMovesOnlyIfSchedulerFails(t *testing.T) {
+	parallel(t)
 	for err, wantMove := range map[error]bool{errors.New("connection refused"): true, context.Canceled: false} {
 		c := formedCluster(t, 2, fencedConfig())
 		old := c.dc()
@@ -46,7 +48,8 @@ func TestDCRoleMovesOnlyIfSchedulerFails(t *testing.T) {
 }
 
 func TestNodeWithoutExecutorOrCIBIsFencedPromptly(t *testing.T) {
-	for _, lost := range []step.Event{step.LRMLost{}, step.CIBLost{}, step.DaemonLost{Daemon: step.ExecutorDaemon}} {
+	parallel(t)
+	for _, lost := range variants(t, []step.Event{step.LRMLost{}, step.CIBLost{}, step.DaemonLost{Daemon: step.ExecutorDaemon}}) {
 		c := formedCluster(t, 3, fencedConfig())
 		n := c.nodes[c.runningOn("r0")[4]-'1']
 		n.handleEvent(lost)
@@ -55,6 +58,7 @@ func TestNodeWithoutExecutorOrCIBIsFencedPromptly(t *testing.T) {
 }
 
 func TestNodeIsFencedIfExecutorKeepsCrashing(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 4, fencedConfig())
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	for range 14 {
@@ -68,6 +72,7 @@ func TestNodeIsFencedIfExecutorKeepsCrashing(t *testing.T) {
 }
 
 func TestCIBOutageStopsResourcesWhenFencingIsDisabled(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 5, unfencedConfig())
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	n.handleEvent(step.DaemonLost{Daemon: step.CIBDaemon})
@@ -75,6 +80,7 @@ func TestCIBOutageStopsResourcesWhenFencingIsDisabled(t *testing.T) {
 }
 
 func TestNodeInMaintenanceToleratesExecutorOutage(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 6, fencedConfig())
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	c.setAttr(n.name, "maintenance", "true")
@@ -86,7 +92,8 @@ func TestNodeInMaintenanceToleratesExecutorOutage(t *testing.T) {
 }
 
 func TestEmptyQuorumViewDoesNotMeanLossOfQuorum(t *testing.T) {
-	for back, wantStop := range map[time.Duration]bool{300 * time.Millisecond: false, 3 * time.Second: true} {
+	parallel(t)
+	for back, wantStop := range namedVariants(t, map[time.Duration]bool{300 * time.Millisecond: false, 3 * time.Second: true}) {
 		c := formedCluster(t, 7, unfencedConfig())
 		n := c.nodes[c.runningOn("r0")[4]-'1']
 		empty := messaging.QuorumView{Self: n.id}

@@ -13,6 +13,7 @@ import (
 // their monitor and returning the monitor's exit code.
 
 func TestDegradedExitCodeFromDemoteCountsAsSuccess(t *testing.T) {
+	parallel(t)
 	c, promoted := withPromotedInstance(t)
 	c.failures["db demote "+promoted.name], c.slow["db demote"] = 190, time.Second
 	c.banPromoted()
@@ -25,6 +26,7 @@ func TestDegradedExitCodeFromDemoteCountsAsSuccess(t *testing.T) {
 
 // The checker fails the test if r0 starts on node2 while it still runs on node1.
 func TestDegradedExitCodeFromStopCountsAsFailure(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.failures["r0 stop node1"] = 190
 	c.noteFencingCause("node1")

@@ -24,7 +24,8 @@ func (c *cluster) restartStacks(nodes ...*simNode) {
 
 // The simulation's checker reports an error if r1 starts on another node while r1 is still running in the guest.
 func TestGuestDeletionInMaintenanceCausesNoDuplicateStart(t *testing.T) {
-	for name, upkeep := range map[string]func(c *cluster, guest *simNode){
+	parallel(t)
+	for name, upkeep := range namedVariants(t, map[string]func(c *cluster, guest *simNode){
 		"nothing else happens": func(*cluster, *simNode) {},
 		"all stacks restart":   func(c *cluster, _ *simNode) { c.restartStacks(c.nodes...) },
 		"the host's stack restarts before a refresh": func(c *cluster, guest *simNode) {
@@ -36,8 +37,8 @@ func TestGuestDeletionInMaintenanceCausesNoDuplicateStart(t *testing.T) {
 			c.runFor(5 * time.Second)
 			c.cleanUp(crmd.CleanupRequest{})
 		},
-	} {
-		for part, xpath := range map[string]string{"container": "//primitive[@id='vm']", "name": "//nvpair[@id='vm-n']"} {
+	}) {
+		for part, xpath := range namedVariants(t, map[string]string{"container": "//primitive[@id='vm']", "name": "//nvpair[@id='vm-n']"}) {
 			t.Run(name+" without its "+part, func(t *testing.T) {
 				c := withEditedRemotes(t)
 				c.slow["vm stop"] = 10 * time.Second

@@ -35,7 +35,8 @@ func (c *cluster) powerCycleClusterNodes() {
 }
 
 func TestRemoteNodeDeletionInMaintenanceIsSafe(t *testing.T) {
-	for name, steps := range map[string]func(c *cluster){
+	parallel(t)
+	for name, steps := range namedVariants(t, map[string]func(c *cluster){
 		"cold start": func(c *cluster) {
 			c.deleteAndSettle(farConnection)
 			c.powerCycleClusterNodes()
@@ -60,7 +61,7 @@ func TestRemoteNodeDeletionInMaintenanceIsSafe(t *testing.T) {
 			c.deleteAndSettle(farConnection)
 			c.loseStatusSection()
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := withEditedRemotes(t)
 			c.setClusterOption("maintenance-mode", "true")
@@ -79,6 +80,7 @@ func TestRemoteNodeDeletionInMaintenanceIsSafe(t *testing.T) {
 }
 
 func TestDeletedRemoteNodeIsNotFencedAfterAColdStart(t *testing.T) {
+	parallel(t)
 	c := withEditedRemotes(t)
 	c.deleteAndSettle(farConnection)
 	c.powerCycleClusterNodes()

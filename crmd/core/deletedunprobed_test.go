@@ -10,6 +10,7 @@ import (
 
 // The simulation's checker reports an error if r1 starts on another node while r1 is still running in the guest.
 func TestRecoveryWaitsForADeletedGuestNodeToStop(t *testing.T) {
+	parallel(t)
 	erasures := map[string]func(c *cluster, inner *simNode){
 		"refresh of a failed container": func(c *cluster, _ *simNode) {
 			c.failingMonitors["vm"] = true
@@ -28,8 +29,8 @@ func TestRecoveryWaitsForADeletedGuestNodeToStop(t *testing.T) {
 			c.startRefresh("r1")
 		},
 	}
-	for erasure, erase := range erasures {
-		for removal, xpath := range map[string]string{"container": "//primitive[@id='vm']", "connection": "//nvpair[@id='vm-n']"} {
+	for erasure, erase := range namedVariants(t, erasures) {
+		for removal, xpath := range namedVariants(t, map[string]string{"container": "//primitive[@id='vm']", "connection": "//nvpair[@id='vm-n']"}) {
 			t.Run(erasure+"/"+removal, func(t *testing.T) {
 				c := withEditedRemotes(t)
 				c.modify("constraints", `<rsc_location id="l1" score="0"/>`)
@@ -48,6 +49,7 @@ func TestRecoveryWaitsForADeletedGuestNodeToStop(t *testing.T) {
 }
 
 func TestUnprobedResourceIsStoppedWhenDeleted(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node1", "r1")).bootAndSettle()
 	on := c.runningOn("r0")
 	c.schedulerDelay = 500 * time.Millisecond
@@ -64,6 +66,7 @@ func TestUnprobedResourceIsStoppedWhenDeleted(t *testing.T) {
 // maintenance mode, an administrator deletes r0 from the configuration and then refreshes r0. The service must
 // keep running even after maintenance mode has ended.
 func TestDeletedResourceKeepsRunningAfterRefresh(t *testing.T) {
+	parallel(t)
 	withAndWithout(t, "deletion before a probe", func(t *testing.T, refresh bool) {
 		c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node1", "r1")).bootAndSettle()
 		on := c.runningOn("r0")

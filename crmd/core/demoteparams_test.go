@@ -20,6 +20,7 @@ func dbState(value string) string {
 // the real instance would stay promoted. The promoted instance depends on r0, so the test verifies that the
 // instance has really been demoted by the time r0 stops.
 func TestDemotionUsesOldParametersAfterParameterChange(t *testing.T) {
+	parallel(t)
 	config := strings.Replace(withPromotable(fencedConfig(), ""), `type="Stateful">`, `type="Stateful">`+dbState("old"), 1)
 	config = strings.Replace(config, "<constraints/>",
 		`<constraints><rsc_order id="order" first="r0" then="dbs" then-action="promote"/></constraints>`, 1)
@@ -42,7 +43,8 @@ func TestDemotionUsesOldParametersAfterParameterChange(t *testing.T) {
 }
 
 func TestDemotionAndNotificationsUseOldParameters(t *testing.T) {
-	for _, action := range []string{"notify", "demote"} {
+	parallel(t)
+	for _, action := range variants(t, []string{"notify", "demote"}) {
 		t.Run(action, func(t *testing.T) {
 			own := `<op id="own" name="` + action + `" interval="0"><instance_attributes id="own-params">
 <nvpair id="own-mode" name="mode" value="fast"/></instance_attributes></op>`
@@ -65,6 +67,7 @@ func TestDemotionAndNotificationsUseOldParameters(t *testing.T) {
 // When cibsecret moves a secret parameter back into the CIB, it deletes the stored secret, so the old reference
 // cannot be resolved.
 func TestDemotionWorksAfterSecretIsDeleted(t *testing.T) {
+	parallel(t)
 	config := strings.Replace(withPromotable(fencedConfig(), ""), `type="Stateful">`, `type="Stateful">`+dbState("lrm://"), 1)
 	c := newCluster(t, 8, 3, config).bootAndSettle()
 	c.runFor(30 * time.Second)

@@ -16,7 +16,8 @@ import (
 // section, which contains that history. The cluster must still assume that node2 might run the resource, and must
 // fence node2 when maintenance mode ends.
 func TestMigrationTargetIsFencedAfterLossOfStatusSection(t *testing.T) {
-	for name, restart := range map[string]bool{"same controllers": false, "restarted controllers": true} {
+	parallel(t)
+	for name, restart := range namedVariants(t, map[string]bool{"same controllers": false, "restarted controllers": true}) {
 		t.Run(name, func(t *testing.T) {
 			c := clusterMidMigration(t, "node2")
 			c.nodes[0].changeOption("maintenance-mode", "true")

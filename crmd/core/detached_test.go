@@ -11,6 +11,7 @@ import (
 // This test checks the fencing of a node that has shut down in maintenance mode and left its resources running.
 // The node must be fenced when maintenance mode ends, and not before.
 func TestNodeThatLeftResourcesRunningIsFencedWhenMaintenanceEnds(t *testing.T) {
+	parallel(t)
 	for _, reboots := range []bool{false, true} {
 		c := formedOnNode3(t, 2)
 		c.setClusterOption("maintenance-mode", "true")

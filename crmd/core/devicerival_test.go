@@ -55,6 +55,7 @@ func sbdPairConfig() string { return strings.Replace(fencedConfig(), "fence_sim"
 // its cluster stack in maintenance mode, and the quorum device gives its vote to node2. Node2 does not know that node1
 // has shut down, and relies on node1's watchdog to reset node1. The simulation fails the test if r0 runs on both nodes.
 func TestWatchdogStaysArmedIfAbsentPeerCanGainQuorum(t *testing.T) {
+	parallel(t)
 	c := newDevicePair(t, watchdogConfig())
 	first, second := c.nodes[0], c.nodes[1]
 	for _, r := range all {
@@ -75,7 +76,8 @@ func TestWatchdogStaysArmedIfAbsentPeerCanGainQuorum(t *testing.T) {
 }
 
 func TestSBDWatcherRunsWhilePeerCouldGainQuorum(t *testing.T) {
-	for flag, released := range map[string]bool{"Quorate": false, "WaitForAll": true} {
+	parallel(t)
+	for flag, released := range namedVariants(t, map[string]bool{"Quorate": false, "WaitForAll": true}) {
 		t.Run("flag "+flag, func(t *testing.T) {
 			c := newDevicePair(t, sbdPairConfig(), flag)
 			c.crash(1)
@@ -88,7 +90,8 @@ func TestSBDWatcherRunsWhilePeerCouldGainQuorum(t *testing.T) {
 }
 
 func TestSequentialShutdownWithQuorumDeviceCausesNoReset(t *testing.T) {
-	for name, config := range map[string]string{"watchdog": watchdogConfig(), "SBD": sbdPairConfig()} {
+	parallel(t)
+	for name, config := range namedVariants(t, map[string]string{"watchdog": watchdogConfig(), "SBD": sbdPairConfig()}) {
 		t.Run(name, func(t *testing.T) {
 			c := newDevicePair(t, config)
 			c.stopInMaintenanceMode(c.nodes[1])

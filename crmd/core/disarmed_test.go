@@ -23,10 +23,11 @@ func (c *cluster) wantWatchdog(uuid string, timeout time.Duration, note string) 
 }
 
 func TestCleanShutdownRecordsWatchdogAsDisarmed(t *testing.T) {
+	parallel(t)
 	// This test checks that the CIB shows a node's watchdog as disarmed after the node has shut down cleanly. Each
 	// iteration shuts down a different node, so one iteration shuts down the DC. In that case, the next DC must
 	// clear the former DC's watchdog record.
-	for i, uuid := range []string{"1", "2", "3"} {
+	for i, uuid := range variants(t, []string{"1", "2", "3"}) {
 		c := formedCluster(t, 1, watchdogConfig())
 		c.runFor(5 * time.Second)
 		c.wantWatchdog(uuid, 5*time.Second, "/dev/watchdog")

@@ -34,10 +34,11 @@ func (c *cluster) placeNode3At(position int) {
 }
 
 func TestFencingFailsAfterSCSIKeyChange(t *testing.T) {
-	for title, change := range map[string]func(*cluster){
+	parallel(t)
+	for title, change := range namedVariants(t, map[string]func(*cluster){
 		"parameter": func(c *cluster) { c.configure("resources", deviceParameter("key_value", "hash")) },
 		"nodelist":  func(c *cluster) { c.placeNode3At(2) },
-	} {
+	}) {
 		t.Run(title, func(t *testing.T) {
 			c, n := reservationCluster(t)
 			c.setClusterOption("maintenance-mode", "true")
@@ -56,6 +57,7 @@ func TestFencingFailsAfterSCSIKeyChange(t *testing.T) {
 }
 
 func TestHashedSCSIKeysTolerateReorderedNodelist(t *testing.T) {
+	parallel(t)
 	c, n := reservationCluster(t)
 	before := c.unfencings(n)
 	c.placeNode3At(2)

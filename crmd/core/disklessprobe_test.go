@@ -14,14 +14,15 @@ import (
 // The VM's agent returns an error on any node that cannot read the VM's disks. A probe of the VM on node3 would
 // therefore fail until node3 has been unfenced.
 func TestVMKeepsRunningWhenFencedPeerReboots(t *testing.T) {
-	for name, tc := range map[string]struct {
+	parallel(t)
+	for name, tc := range namedVariants(t, map[string]struct {
 		migrates string
 		actions  []string // the actions that fail without disks
 	}{
 		"control":             {"false", []string{"monitor", "stop"}},
 		"probe fails":         {"true", []string{"monitor"}},
 		"probe and stop fail": {"true", []string{"monitor", "stop"}},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 1, 3, preferNode(withStorageFencing(fencedConfig()), "node1", "r0")).bootAndSettle()
 			c.setMeta("r0", "allow-migrate", tc.migrates)

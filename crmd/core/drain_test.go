@@ -30,7 +30,8 @@ func (c *cluster) allLeft() bool {
 // This test checks that all nodes complete their shutdown if the nodes are shut down in quick succession. With
 // such timing, a node's shutdown request can reach a DC that is already leaving the cluster.
 func TestNodesCanShutDownInQuickSuccession(t *testing.T) {
-	for seed := range uint64(60) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(60)) {
 		c := formedCluster(t, 700+seed, unfencedConfig())
 		gap := time.Duration(seed) * 3 * time.Millisecond
 		for i := range c.nodes {
@@ -48,6 +49,7 @@ func TestNodesCanShutDownInQuickSuccession(t *testing.T) {
 // This test checks that a node's shutdown request stays in force when the DC changes, even if the node that is
 // shutting down becomes the new DC.
 func TestShutdownRequestSurvivesChangeOfDC(t *testing.T) {
+	parallel(t)
 	for i := range 2 {
 		c := formedCluster(t, 760+uint64(i), unfencedConfig())
 		for _, r := range all {
@@ -65,6 +67,7 @@ func TestShutdownRequestSurvivesChangeOfDC(t *testing.T) {
 // This test checks that a node sets its shutdown attribute again if the attribute disappears during the shutdown.
 // That can happen when the CIB is replaced, for example.
 func TestLostShutdownRequestIsRepeated(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 770, unfencedConfig())
 	for _, r := range all {
 		c.slow[r+" stop"] = 2 * time.Second
@@ -79,6 +82,7 @@ func TestLostShutdownRequestIsRepeated(t *testing.T) {
 }
 
 func TestLoneNodeShutsDownWithoutDelay(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 780, 3, unfencedConfig())
 	c.boot(0)
 	c.runFor(5 * time.Second)
@@ -105,6 +109,7 @@ func (c *cluster) countLogged(text string) int {
 }
 
 func TestBlockedShutdownLogsCauseAndTimesOut(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 790, 3, unfencedConfig())
 	c.failures["r0 stop node1"], c.failures["r0 stop node2"], c.failures["r0 stop node3"] = 1, 1, 1
 	for i := range c.nodes {
@@ -134,6 +139,7 @@ func TestBlockedShutdownLogsCauseAndTimesOut(t *testing.T) {
 // This test checks that a node does not leave cleanly if it has to stop its resources without a DC and one stop
 // fails. After a clean exit, the other nodes would assume that the resource had stopped.
 func TestIsolatedNodeDoesNotExitCleanlyIfStopFails(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 791, unfencedConfig())
 	on := c.runningOn("r0")
 	c.failures["r0 stop "+on] = 1
@@ -155,9 +161,10 @@ const unmanagedR0 = `<primitive id="r0"><meta_attributes id="r0a"><nvpair id="r0
 // This test checks that the other nodes recover the resources of a node that loses its messaging daemon in the
 // middle of its shutdown.
 func TestResourcesRecoverIfMessagingFailsDuringANodeShutdown(t *testing.T) {
-	for _, config := range []string{unfencedConfig(), fencedConfig()} {
-		for i := range 3 {
-			for _, gap := range []time.Duration{0, 2 * time.Millisecond, 10 * time.Millisecond} {
+	parallel(t)
+	for _, config := range variants(t, []string{unfencedConfig(), fencedConfig()}) {
+		for i := range variantsBelow(t, 3) {
+			for _, gap := range variants(t, []time.Duration{0, 2 * time.Millisecond, 10 * time.Millisecond}) {
 				c := formedCluster(t, 1100+uint64(i), config)
 				n := c.nodes[i]
 				n.shutDown()
@@ -171,7 +178,8 @@ func TestResourcesRecoverIfMessagingFailsDuringANodeShutdown(t *testing.T) {
 }
 
 func TestIsolatedNodeStopsNothingInMaintenanceMode(t *testing.T) {
-	for i := range 3 {
+	parallel(t)
+	for i := range variantsBelow(t, 3) {
 		c := formedCluster(t, 1110+uint64(i), unfencedConfig())
 		c.configure("crm_config",
 			`<crm_config><cluster_property_set id="o"><nvpair id="om" name="maintenance-mode" value="true"/></cluster_property_set></crm_config>`)
@@ -190,7 +198,8 @@ func TestIsolatedNodeStopsNothingInMaintenanceMode(t *testing.T) {
 // This test checks the shutdown of a node that becomes isolated after it has requested the shutdown. The node's
 // unmanaged resource must keep running, and must not block the shutdown.
 func TestShutdownOfIsolatedNodeDoesNotStopUnmanagedResources(t *testing.T) {
-	for seed := range uint64(6) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(6)) {
 		c := formedCluster(t, 1120+seed, unfencedConfig())
 		c.configure("resources", unmanagedR0)
 		for _, r := range all {
@@ -210,7 +219,8 @@ func TestShutdownOfIsolatedNodeDoesNotStopUnmanagedResources(t *testing.T) {
 // This test checks that a busy DC completes its own shutdown. During the shutdown, a resource is starting, the
 // scheduler is running, and a node attribute changes.
 func TestBusyDCShutsDown(t *testing.T) {
-	for seed := range uint64(5) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(5)) {
 		c := formedCluster(t, 1130+seed, withFastMonitors(unfencedConfig()))
 		dc := c.dc()
 		c.slow["r1 start"], c.schedulerDelay = 5*time.Second, 200*time.Millisecond

@@ -14,6 +14,7 @@ import (
 // election. In that election, the votes of the two other members are lost, and a timeout decides the election with only
 // the DC's vote. The DC then crashes, and the two other members must vote again.
 func TestElectionIsFastAfterTheOnlyVoterCrashes(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 1, fencedConfig())
 	old := c.dc()
 	c.dropMessage = func(from, _ *simNode, m *wire.Message) bool { return m.Vote != nil && from != old }
@@ -25,6 +26,7 @@ func TestElectionIsFastAfterTheOnlyVoterCrashes(t *testing.T) {
 }
 
 func TestElectionCompletesDespiteLossOfInitialVotes(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 2, fencedConfig())
 	c.dropMessage = func(_, _ *simNode, m *wire.Message) bool { return m.Vote != nil }
 	c.send(c.dc(), &wire.Message{NewRound: &wire.NewRound{Round: "lost"}})

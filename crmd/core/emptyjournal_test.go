@@ -15,7 +15,8 @@ import (
 // journal when it stops. The service r0 keeps running on node1 during the restart. The simulation fails the test
 // if r0 is started on a second node.
 func TestRunningServiceIsFoundDespiteEmptyJournal(t *testing.T) {
-	for name, probes := range map[string]string{"probes enabled": "true", "probes disabled": "false"} {
+	parallel(t)
+	for name, probes := range namedVariants(t, map[string]string{"probes enabled": "true", "probes disabled": "false"}) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 			c.setClusterOption("enable-startup-probes", probes)

@@ -12,6 +12,7 @@ import (
 // the node begins to fence itself when it loses quorum. The other nodes then return during the fence device's
 // delay.
 func TestRegainedQuorumCancelsDelayedSelfFencing(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 1, 3, withOption(fencedConfig(), "no-quorum-policy", "suicide")).bootAndSettle()
 	c.configure("resources", deviceParameter("pcmk_delay_base", "30s"))
 	survivor := c.dc()
@@ -28,6 +29,7 @@ func TestRegainedQuorumCancelsDelayedSelfFencing(t *testing.T) {
 // This test checks that a fencing is not retried once its cause has ended. A node is lost, and the fence device
 // hangs. Meanwhile the node returns and then shuts down cleanly, so there is no reason left to fence it.
 func TestFencingIsNotRetriedAfterTargetShutsDownCleanly(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 	dc := c.dc()
 	runner, n := c.nodes[(dc.i+1)%5], c.nodes[(dc.i+2)%5]

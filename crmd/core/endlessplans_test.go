@@ -29,6 +29,7 @@ func expectNoActionsAfterReplanning(t *testing.T, w *orderWatch) {
 // This test checks that the instances of a globally unique clone do not keep moving between nodes. The clone has
 // no stickiness, and prefers one node with a score of INFINITY, as it would after "crm resource move".
 func TestUniqueCloneStabilizesAfterMove(t *testing.T) {
+	parallel(t)
 	withControl(t, "move", func(t *testing.T, move bool) {
 		l := layout{
 			resources:   cloneXML("ips", plainXML("clip"), "globally-unique=true", "clone-max=4", "clone-node-max=2") + plainXML("app"),
@@ -47,6 +48,7 @@ func TestUniqueCloneStabilizesAfterMove(t *testing.T) {
 // asymmetrical order constraint allows the clone to stop only after the resource "spare" has started, and "spare" is
 // disabled. However, the clone has no reason to stop, so its promoted instance must stay promoted.
 func TestPromotedInstanceIsNotDemotedBecauseItsStopIsBlocked(t *testing.T) {
+	parallel(t)
 	withControl(t, "disabled", func(t *testing.T, disabled bool) {
 		l := layout{
 			resources:   plainXML("spare") + cloneXML("ms", statefulXML("cldb"), "promotable=true"),

@@ -15,6 +15,7 @@ import (
 )
 
 func TestNoNodeLeavesIfAllCIBDaemonsFail(t *testing.T) {
+	parallel(t)
 	for _, config := range []string{unfencedConfig(), fencedConfig()} {
 		c := formedCluster(t, 42, config)
 		for _, n := range c.nodes {
@@ -31,6 +32,7 @@ func TestNoNodeLeavesIfAllCIBDaemonsFail(t *testing.T) {
 }
 
 func TestUnmanagedResourceDoesNotBlockFailoverAfterCIBOutage(t *testing.T) {
+	parallel(t)
 	for _, meta := range []string{`name="requires" value="nothing"`, `name="is-managed" value="false"`} {
 		location := `<constraints><rsc_location id="l0" rsc="r0" node="node2" score="100"/>` +
 			`<rsc_location id="l1" rsc="r1" node="node2" score="100"/></constraints>`
@@ -44,6 +46,7 @@ func TestUnmanagedResourceDoesNotBlockFailoverAfterCIBOutage(t *testing.T) {
 }
 
 func TestRepeatedDaemonCrashesCauseFencingEvenIfControllerRestarts(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 44, fencedConfig())
 	n := c.nodeRunning("r0")
 	for i := range 150 {
@@ -62,6 +65,7 @@ func TestRepeatedDaemonCrashesCauseFencingEvenIfControllerRestarts(t *testing.T)
 }
 
 func TestRecoveredNodeCanBecomeDCAfterOutage(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 45, fencedConfig())
 	for _, n := range c.nodes {
 		n.handleEvent(step.DaemonLost{Daemon: step.SchedulerDaemon})
@@ -77,6 +81,7 @@ func TestRecoveredNodeCanBecomeDCAfterOutage(t *testing.T) {
 }
 
 func TestSlowSchedulerFailuresMoveTheDCRole(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 46, fencedConfig())
 	old := c.dc()
 	for range 4 {
@@ -89,6 +94,7 @@ func TestSlowSchedulerFailuresMoveTheDCRole(t *testing.T) {
 }
 
 func TestNodeAbandonsShutdownIfExecutorIsDown(t *testing.T) {
+	parallel(t)
 	for _, config := range []string{unfencedConfig(), fencedConfig()} {
 		c := formedCluster(t, 8, config)
 		n := c.nodes[c.runningOn("r0")[4]-'1']

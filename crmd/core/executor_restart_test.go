@@ -18,6 +18,7 @@ func (n *simNode) restartExecutorInOrder() {
 }
 
 func TestStopAfterAgentChangeUsesOldAgent(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()
 	c.slow["r0 stop"] = time.Second
 	c.modify("resources", `<primitive id="r0" class="ocf" provider="heartbeat" type="Other"/>`)
@@ -34,6 +35,7 @@ func slowR0(action string) string {
 // This test checks that a refresh during a slow start does not cause fencing. While r0 is starting on node3, the
 // controller of node3 restarts, and an administrator then refreshes r0.
 func TestRefreshDuringSlowStartCausesNoFencing(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, slowR0("start")).bootAndSettle()
 	c.slow["r0 start"] = 8 * time.Minute
 	c.crashResource("r0")
@@ -47,6 +49,7 @@ func TestRefreshDuringSlowStartCausesNoFencing(t *testing.T) {
 // This test checks that a node is not fenced if, during a slow stop of r0, first the node's controller and then
 // its executor crash.
 func TestDaemonCrashesDuringStopCauseNoFencing(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, slowR0("stop")).bootAndSettle()
 	c.slow["r0 stop"] = 2 * time.Minute
 	c.setAttr("node3", "standby", "on")
@@ -60,8 +63,9 @@ func TestDaemonCrashesDuringStopCauseNoFencing(t *testing.T) {
 }
 
 func TestShutdownStopsResourceWithErasedHistory(t *testing.T) {
-	for _, how := range []string{"refresh", "lrmd"} {
-		for i := range 3 {
+	parallel(t)
+	for _, how := range variants(t, []string{"refresh", "lrmd"}) {
+		for i := range variantsBelow(t, 3) {
 			t.Run(fmt.Sprint(how, i), func(t *testing.T) {
 				c := newCluster(t, 2, 3, preferNode(fencedConfig(), fmt.Sprint("node", i+1), "r0")).bootAndSettle()
 				n := c.nodes[i]
@@ -83,6 +87,7 @@ func TestShutdownStopsResourceWithErasedHistory(t *testing.T) {
 }
 
 func TestInstanceStaysPromotedAfterExecutorRestart(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 8, 3, withPromotable(fencedConfig(), "")).bootAndSettle()
 	c.runFor(30 * time.Second)
 	n := c.nodeRunning(promotedOf(cloned))
@@ -106,6 +111,7 @@ func orderedPromotion(t *testing.T) (*cluster, *simNode) {
 }
 
 func TestRepromotedInstanceIsStillMonitored(t *testing.T) {
+	parallel(t)
 	c, _ := orderedPromotion(t)
 	c.crashResource("r2")
 	c.runWithoutFencing(2 * time.Minute)
@@ -114,7 +120,8 @@ func TestRepromotedInstanceIsStillMonitored(t *testing.T) {
 }
 
 func TestDemotionPrecedesStopOfPrerequisite(t *testing.T) {
-	for name, change := range map[string]func(c *cluster){
+	parallel(t)
+	for name, change := range namedVariants(t, map[string]func(c *cluster){
 		"restart": func(c *cluster) {
 			c.modify("resources", `<primitive id="r2"><instance_attributes id="p"><nvpair id="p1" name="state" value="new"/></instance_attributes></primitive>`)
 		},
@@ -125,7 +132,7 @@ func TestDemotionPrecedesStopOfPrerequisite(t *testing.T) {
 			c.modify("resources",
 				`<primitive id="r2"><meta_attributes id="p"><nvpair id="p1" name="target-role" value="Stopped"/></meta_attributes></primitive>`)
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c, n := orderedPromotion(t)
 			on := c.nodeRunning("r2")
@@ -142,7 +149,8 @@ func TestDemotionPrecedesStopOfPrerequisite(t *testing.T) {
 }
 
 func TestMonitorResumesAfterAbortedReloadOrRestart(t *testing.T) {
-	for _, tc := range [][2]string{{"fake", "reload-agent"}, {"state", "stop"}, {"state", "start"}} {
+	parallel(t)
+	for _, tc := range variants(t, [][2]string{{"fake", "reload-agent"}, {"state", "stop"}, {"state", "start"}}) {
 		t.Run(tc[1], func(t *testing.T) {
 			c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()
 			c.slow["r0 "+tc[1]] = 2 * time.Second
@@ -163,6 +171,7 @@ func TestMonitorResumesAfterAbortedReloadOrRestart(t *testing.T) {
 }
 
 func TestMonitorResumesAfterRecoveryByDemotion(t *testing.T) {
+	parallel(t)
 	config := strings.Replace(withPromotable(fencedConfig(), ""), `role="Promoted"`, `role="Promoted" on-fail="demote"`, 1)
 	c := newCluster(t, 8, 3, config).bootAndSettle()
 	c.runFor(30 * time.Second)
@@ -176,6 +185,7 @@ func TestMonitorResumesAfterRecoveryByDemotion(t *testing.T) {
 }
 
 func TestMonitorSurvivesRefreshDuringMetadataCall(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()
 	n := c.nodes[2]
 	c.killCRM(2, 100*time.Millisecond)
@@ -190,6 +200,7 @@ func TestMonitorSurvivesRefreshDuringMetadataCall(t *testing.T) {
 }
 
 func TestSlowMonitorDoesNotMakeQueuedNotificationFail(t *testing.T) {
+	parallel(t)
 	config := withPromotable(fencedConfig(), `<nvpair id="dbs-notify" name="notify" value="true"/>`)
 	config = strings.ReplaceAll(config, `interval="11s"`, `interval="11s" timeout="5min"`)
 	c := newCluster(t, 8, 3, config).bootAndSettle()

@@ -72,6 +72,7 @@ func (c *cluster) wantRuns(n *simNode, want string) {
 }
 
 func TestAutomaticUnfencingCoversEveryNode(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2600, 3, fabricConfig("fence"))
 	c.slow["fence_port metadata"] = 5 * time.Second
 	for _, n := range c.bootAndSettle().nodes {
@@ -83,6 +84,7 @@ func TestAutomaticUnfencingCoversEveryNode(t *testing.T) {
 }
 
 func TestNodeStaysFencedFromStorageUntilItRejoins(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2601, 3, fabricConfig("fence,port")).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%3]
 	c.fenceRuns = nil
@@ -98,6 +100,7 @@ func TestNodeStaysFencedFromStorageUntilItRejoins(t *testing.T) {
 }
 
 func TestNodesAreUnfencedAgainAfterParameterChange(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2602, 3, fabricConfig("fence")).bootAndSettle()
 	c.fenceRuns = nil
 	// Delay the CIB change on one node that is not the DC.
@@ -110,6 +113,7 @@ func TestNodesAreUnfencedAgainAfterParameterChange(t *testing.T) {
 }
 
 func TestPartlyFencedNodeIsUnfencedAgain(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2603, 3, fabricConfig("fence,port")).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%3]
 	c.fenceRuns, c.deadDevice = nil, "port"
@@ -123,7 +127,8 @@ func TestPartlyFencedNodeIsUnfencedAgain(t *testing.T) {
 // This test checks that a new DC unfences a node even if the storage fencing of that node was requested by the previous
 // DC. With the chosen random seeds, the previous DC loses the DC role before the fence device acts.
 func TestNewDCUnfencesANodeThatThePreviousDCFenced(t *testing.T) {
-	for _, seed := range []uint64{1047, 1054} {
+	parallel(t)
+	for _, seed := range variants(t, []uint64{1047, 1054}) {
 		c := newCluster(t, seed, 3+int(seed%3), fabricConfig("fence,port"))
 		c.runRandomFaults(c.injectFault)
 	}
@@ -133,6 +138,7 @@ func TestNewDCUnfencesANodeThatThePreviousDCFenced(t *testing.T) {
 // chosen random seed, the executor dies during a start. The node's daemons are then restarted before any
 // controller has learned of that start, so only a probe can show whether the resource is running.
 func TestResourceIsProbedAfterInterruptedStart(t *testing.T) {
+	parallel(t)
 	newCluster(t, 1550, 5, fabricConfig("fence,port")).runRandomFabricFaults()
 }
 
@@ -141,6 +147,7 @@ func TestResourceIsProbedAfterInterruptedStart(t *testing.T) {
 // cluster notices the missing access only when it periodically queries the fence device, and
 // an administrator then has to unfence the node.
 func TestRandomFaultsAreSafeWithFabricFencing(t *testing.T) {
+	parallel(t)
 	forEachSeed(t, *simSeeds/6, func(t *testing.T, seed uint64) {
 		newCluster(t, seed, 3+int(seed%3), fabricConfig("fence,port")).runRandomFabricFaults()
 	})
@@ -160,7 +167,8 @@ func (c *cluster) runRandomFabricFaults() {
 // This test checks that a fencing delay decides which node survives when a two-node cluster splits and each node
 // tries to fence the other. The delay comes from pcmk_delay_base or from priority-fencing-delay.
 func TestFencingDelayDeterminesSurvivorOfTwoNodeSplit(t *testing.T) {
-	for seed := range uint64(8) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(8)) {
 		c := newCluster(t, 2610+seed, 2, withOption(fencedConfig(), "no-quorum-policy", "ignore")).bootAndSettle()
 		winner := c.nodes[seed%2].name
 		if seed < 4 {
@@ -180,6 +188,7 @@ func TestFencingDelayDeterminesSurvivorOfTwoNodeSplit(t *testing.T) {
 }
 
 func TestRequestedDelayIsAddedToDelayOfFenceDevice(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 2620, fencedConfig())
 	c.fenceOK = func(string) bool { return false }
 	c.configure("resources", deviceParameter("pcmk_delay_base", "2s"))

@@ -26,6 +26,7 @@ func (c *cluster) failStopOn(n *simNode) {
 // delay. The cause of the fencing is a failed stop. The reboot has stopped the resource, and the fence agent has
 // not started yet, so the fencing is unnecessary and can be canceled.
 func TestDelayedStorageFencingIsCanceledIfTargetReboots(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 1, 3, withStorageFencing(fencedConfig())).bootAndSettle()
 	c.configure("resources", deviceParameter("pcmk_delay_base", "60s"))
 	n := c.nodes[(c.dc().i+1)%3]
@@ -42,6 +43,7 @@ func TestDelayedStorageFencingIsCanceledIfTargetReboots(t *testing.T) {
 // the cluster splits during the fence device's delay, with the DC in the minority. The node must be fenced only
 // once, by the majority.
 func TestMinorityCancelsDelayedFencingAfterFailedStop(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 1, 5, withStorageFencing(fencedConfig())).bootAndSettle()
 	dc := c.dc()
 	other, n := c.nodes[(dc.i+1)%5], c.nodes[(dc.i+2)%5]
@@ -63,7 +65,9 @@ func TestMinorityCancelsDelayedFencingAfterFailedStop(t *testing.T) {
 // fenced node has rebooted. The new DC must then wait for the controller of the rebooted node to join. It must not
 // fence that node again for the old stop failure.
 func TestMinorityDoesNotRepeatFencingAfterFailedStop(t *testing.T) {
-	for seed := uint64(1); seed <= 10; seed++ {
+	parallel(t)
+	for i := range variantsBelow(t, uint64(10)) {
+		seed := i + 1
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { fenceForFailedStopAcrossSplit(t, seed) })
 	}
 }

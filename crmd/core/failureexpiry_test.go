@@ -29,7 +29,8 @@ func withExpiringFailure(t *testing.T, schedulerDelay time.Duration) *cluster {
 // resource fails again just as its first failure expires. The executor reports the new failure only once, so the
 // resource would never be recovered if that report were erased.
 func TestFailureExpiryDoesNotEraseNewFailure(t *testing.T) {
-	for name, delay := range map[string]func(t *testing.T) *cluster{
+	parallel(t)
+	for name, delay := range namedVariants(t, map[string]func(t *testing.T) *cluster{
 		"slow scheduler": func(t *testing.T) *cluster { return withExpiringFailure(t, 1500*time.Millisecond) },
 		"slow CIB of the DC": func(t *testing.T) *cluster {
 			c := withExpiringFailure(t, 100*time.Millisecond)
@@ -37,7 +38,7 @@ func TestFailureExpiryDoesNotEraseNewFailure(t *testing.T) {
 			c.runFor(120 * time.Millisecond)
 			return c
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := delay(t)
 			c.crashResource("r0")
@@ -52,6 +53,7 @@ func TestFailureExpiryDoesNotEraseNewFailure(t *testing.T) {
 // transition asks to clear the failure, but does not wait until the failure has been cleared. The test is timed so that
 // this transition ends while the scheduler is computing the next transition.
 func TestExpiryOfFailureDoesNotDelayRelatedResources(t *testing.T) {
+	parallel(t)
 	c := withExpiringFailure(t, 1500*time.Millisecond)
 	c.crashResource("r1")
 	c.waitFor("the recovery of r1", 30*time.Second, c.runsOnce("r1"))
@@ -62,6 +64,7 @@ func TestExpiryOfFailureDoesNotDelayRelatedResources(t *testing.T) {
 // start the resource. An unmanaged resource is never restarted, so its parameters would always differ, and the
 // scheduler would clear the failure in an endless loop.
 func TestUnmanagedResourceStaysFailedAfterParameterChange(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.setMeta("r0", "is-managed", "false")
 	c.modify("resources", `<primitive id="r0"><operations><op id="r0n" name="monitor" interval="11s"/></operations>
@@ -84,6 +87,7 @@ func TestUnmanagedResourceStaysFailedAfterParameterChange(t *testing.T) {
 // failure, a parameter of r0 changes, so the DC plans a reload. The CIB records a reload as a start, so r0 would
 // appear to have recovered. The node must therefore refuse the reload, and the cluster must restart r0.
 func TestReloadDoesNotHideConcurrentFailure(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, withFastMonitors(r0OnNode1())).bootAndSettle()
 	c.writeTakes = map[string]time.Duration{"node1": 5 * time.Second}
 	c.crashResource("r0")

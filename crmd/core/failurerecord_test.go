@@ -13,11 +13,12 @@ import (
 // fails, and an administrator corrects a parameter, which clears the failure. The executor still stores the result
 // of the failed start, and reports that result again after the restart.
 func TestClearedFailureStaysClearedAfterDaemonRestart(t *testing.T) {
+	parallel(t)
 	restarts := map[string]func(c *cluster){
 		"controller": func(c *cluster) { c.killCRM(0, 100*time.Millisecond) },
 		"executor":   func(c *cluster) { c.nodes[0].lrm.restart() },
 	}
-	for name, restart := range restarts {
+	for name, restart := range namedVariants(t, restarts) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 2, 3, r0OnNode1())
 			c.failures["r0 start node1"] = 6
@@ -48,6 +49,7 @@ func TestClearedFailureStaysClearedAfterDaemonRestart(t *testing.T) {
 // scheduler runs, and only one monitor has on-fail=ignore. The failure of the monitor without that setting must
 // cause a recovery.
 func TestIgnoredFailureDoesNotHideOtherFailure(t *testing.T) {
+	parallel(t)
 	const first = `<op id="r0m" name="monitor" interval="10s"/>`
 	const ignored = `<op id="r0n" name="monitor" interval="11s" on-fail="ignore"/>`
 	delays := map[string]func(c *cluster){
@@ -60,8 +62,8 @@ func TestIgnoredFailureDoesNotHideOtherFailure(t *testing.T) {
 			c.killCRM(0, 2*time.Second)
 		},
 	}
-	for name, delay := range delays {
-		for order, ops := range map[string]string{"ignored first": ignored + first, "ignored last": first + ignored} {
+	for name, delay := range namedVariants(t, delays) {
+		for order, ops := range namedVariants(t, map[string]string{"ignored first": ignored + first, "ignored last": first + ignored}) {
 			t.Run(name+"/"+order, func(t *testing.T) {
 				c := newCluster(t, 2, 3, strings.Replace(r0OnNode1(), first, ops, 1)).bootAndSettle()
 				delay(c)

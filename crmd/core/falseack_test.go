@@ -15,6 +15,7 @@ import (
 // as if it had succeeded, but only a record in the CIB proves that.
 // The DC must not run the actions that are ordered after the stop.
 func TestAcknowledgedStopWithoutARecordDoesNotCountAsSuccessful(t *testing.T) {
+	parallel(t)
 	const monitor = `<op id="r1m"`
 	config := strings.Replace(fencedConfig(), monitor, `<op id="r1s" name="stop" interval="0" start-delay="5s"/>`+monitor, 1)
 	c := newCluster(t, 2, 3, preferNode(config, "node1", "r0", "r1")).bootAndSettle()

@@ -172,7 +172,8 @@ func (c *cluster) restartStack(i int) {
 
 // An administrator starts a resource by hand while the node's stack is down.
 func TestManuallyStartedServiceIsDetected(t *testing.T) {
-	for seed := range uint64(10) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(10)) {
 		c := formedCluster(t, 970+seed, unfencedConfig())
 		n := c.nodes[seed%3]
 		n.shutDown()
@@ -216,6 +217,7 @@ func (c *cluster) checkCIBMatchesReality() {
 }
 
 func TestFencedNodeResetsItselfIfItIsStillProbing(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 980, fencedConfig())
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	c.devicesLie, c.fenceAnswerDelay = true, 5*time.Second
@@ -230,6 +232,7 @@ func TestFencedNodeResetsItselfIfItIsStillProbing(t *testing.T) {
 }
 
 func TestFencedNodeStopsResourceThatIsStillStarting(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 981, fencedConfig())
 	n := c.nodes[c.runningOn("r1")[4]-'1']
 	c.devicesLie, c.slow["r1 start"] = true, 5*time.Second
@@ -242,6 +245,7 @@ func TestFencedNodeStopsResourceThatIsStillStarting(t *testing.T) {
 }
 
 func TestInterruptedStartIsNotRepeatedWithoutQuorum(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 982, fencedConfig())
 	n := c.nodes[c.runningOn("r1")[4]-'1']
 	c.checksInvariants, c.slow["r1 start"] = true, 15*time.Second
@@ -256,6 +260,7 @@ func TestInterruptedStartIsNotRepeatedWithoutQuorum(t *testing.T) {
 }
 
 func TestNodeIsUnfencedOnlyAfterJoining(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 983, 3, withStorageFencing(fencedConfig())).bootAndSettle()
 	c.killMessaging(2, 4*time.Second)
 	c.killCRM(2, 8*time.Second)
@@ -265,6 +270,7 @@ func TestNodeIsUnfencedOnlyAfterJoining(t *testing.T) {
 }
 
 func TestWatchdogFencingEndsWhenControllerReturns(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 984, watchdogConfig())
 	c.runFor(2 * time.Second)
 	c.killCRM(2, 4*time.Second)
@@ -273,6 +279,7 @@ func TestWatchdogFencingEndsWhenControllerReturns(t *testing.T) {
 }
 
 func TestStartOnARemoteNodeIsRecordedBeforeItRuns(t *testing.T) {
+	parallel(t)
 	c, far := formedWithRemotes(t, 985, "")
 	c.writeTakes[far.far.holder] = time.Second
 	far.lrm.end("r0")
@@ -283,7 +290,8 @@ func TestStartOnARemoteNodeIsRecordedBeforeItRuns(t *testing.T) {
 }
 
 func TestRestartedNodeWithRunningServicesIsNotUnfenced(t *testing.T) {
-	for _, parts := range []map[int]int{{}, {2: 1}} {
+	parallel(t)
+	for _, parts := range variants(t, []map[int]int{{}, {2: 1}}) {
 		c := newCluster(t, 986, 3, withStorageFencing(fencedConfig())).bootAndSettle()
 		c.killCRM(2, time.Hour)
 		c.split(parts)
@@ -297,6 +305,7 @@ func TestRestartedNodeWithRunningServicesIsNotUnfenced(t *testing.T) {
 }
 
 func TestFencingDoesNotStayPendingAfterChangeOfDC(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 987, fencedConfig())
 	c.send(c.nodes[(c.dc().i+1)%3], &wire.Message{FenceEvent: &wire.FenceEvent{ID: "late", Target: "node3", Action: "reboot", State: fencing.StatePending}})
 	if c.runFor(time.Minute); c.isFencing() {
@@ -305,6 +314,7 @@ func TestFencingDoesNotStayPendingAfterChangeOfDC(t *testing.T) {
 }
 
 func TestWatchdogResetsIsolatedNodeDespiteStackRestart(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 988, watchdogConfig())
 	c.runFor(2 * time.Second)
 	c.split(map[int]int{2: 1})

@@ -14,6 +14,7 @@ import (
 // This test checks the evaluation of a rule that selects the delay and the timeout of a fence device. The rule
 // must be evaluated for the node that runs the device.
 func TestFenceDeviceRulesUseTheExecutingNode(t *testing.T) {
+	parallel(t)
 	for ruleNode, applies := range map[string]bool{"node1": true, "node2": false} {
 		c := newCluster(t, 1, 3, fencedConfig()).bootAndSettle()
 		c.configure("constraints", `<constraints><rsc_location id="runner" rsc="fence" node="node1" score="INFINITY"/></constraints>`)
@@ -35,15 +36,16 @@ func TestFenceDeviceRulesUseTheExecutingNode(t *testing.T) {
 // relevant changes are disabling the device and changing its parameters. With outdated parameters, the agent could
 // switch off the wrong machine and report success.
 func TestChangingAFenceDeviceCancelsItsDelayedAction(t *testing.T) {
+	parallel(t)
 	const device = `<resources><primitive id="fence"><%s id="own"><nvpair id="%s" name="%[2]s" value="%s"/></%[1]s></primitive></resources>`
-	for _, change := range []struct {
+	for _, change := range variants(t, []struct {
 		set, name, value string
 		starts           bool
 	}{
 		{"meta_attributes", "priority", "1", true},
 		{"meta_attributes", "target-role", "Stopped", false},
 		{"instance_attributes", "pcmk_host_map", "node3:7", false},
-	} {
+	}) {
 		c := newCluster(t, 1, 3, fencedConfig()).bootAndSettle()
 		c.configure("constraints", `<constraints><rsc_location id="runner" rsc="fence" node="node1" score="INFINITY"/></constraints>`)
 		n := c.nodes[0]

@@ -12,10 +12,11 @@ import (
 // A fence device falsely reports success for a member, and that member shuts down at almost the same moment. In
 // maintenance mode, the member's resources keep running after the exit, so they must not be started elsewhere.
 func TestControllerExitDuringMaintenanceIsNoProofOfFencing(t *testing.T) {
+	parallel(t)
 	maintenance := func(c *cluster, value string) {
 		c.modify("crm_config", `<cluster_property_set id="o"><nvpair id="m" name="maintenance-mode" value="`+value+`"/></cluster_property_set>`)
 	}
-	for lead := range 25 {
+	for lead := range variantsBelow(t, 25) {
 		c := newCluster(t, 1, 3, fencedConfig()).bootAndSettle()
 		n := c.nodes[(c.dc().i+1)%3]
 		maintenance(c, "true")

@@ -14,8 +14,9 @@ import (
 // that the node has left. The messaging layer can delay that report while the new ring waits for the vote of the
 // quorum device. The DC must allow for this delay before it concludes that the node has survived the fencing.
 func TestSlowQuorumDeviceCausesNoSecondFencing(t *testing.T) {
+	parallel(t)
 	const token, consensus = 800 * time.Millisecond, 960 * time.Millisecond
-	for _, hold := range []time.Duration{0, 8500 * time.Millisecond, 18 * time.Second, time.Minute} {
+	for _, hold := range variants(t, []time.Duration{0, 8500 * time.Millisecond, 18 * time.Second, time.Minute}) {
 		t.Run(hold.String(), func(t *testing.T) {
 			c := formedOnNode3(t, 10)
 			for _, n := range c.nodes {
@@ -31,7 +32,8 @@ func TestSlowQuorumDeviceCausesNoSecondFencing(t *testing.T) {
 // Here the ring has had enough time to detect the loss of the node, but still lists the node. The node might therefore
 // have survived the first fencing.
 func TestFencingIsRepeatedIfTargetStaysInRing(t *testing.T) {
-	for _, hold := range []time.Duration{0, 18 * time.Second} {
+	parallel(t)
+	for _, hold := range variants(t, []time.Duration{0, 18 * time.Second}) {
 		t.Run(hold.String(), func(t *testing.T) {
 			c := formedOnNode3(t, 10)
 			for _, n := range c.nodes {

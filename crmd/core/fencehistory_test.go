@@ -15,6 +15,7 @@ import (
 // missing from the DC's fencing history. The DC announces a new operation. Immediately afterward, the DC sends its
 // history, which does not list the operation yet. The member must still list the operation as pending.
 func TestNewFencingStaysPendingAfterHistorySync(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 1, fencedConfig())
 	dc := c.dc()
 	member, target := c.nodes[(dc.i+1)%3], c.nodes[(dc.i+2)%3]

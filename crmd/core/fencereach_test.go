@@ -14,6 +14,7 @@ import (
 // because its executor is down. A second node is chosen to run the fence device, and is isolated during the fencing
 // delay. From then on, the second node cannot see whether the target has recovered.
 func TestMinorityCancelsDelayedFencingAfterDaemonOutage(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 	n := c.nodeRunning("r1")
 	runner := c.nodes[(n.i+1)%5]
@@ -57,7 +58,8 @@ func (c *cluster) wantNoRunBy(runner *simNode) {
 }
 
 func TestDelayedFencingIsCanceledIfRequesterIsUnreachable(t *testing.T) {
-	for _, action := range []string{"reboot", "off"} {
+	parallel(t)
+	for _, action := range variants(t, []string{"reboot", "off"}) {
 		c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 		dc := c.dc()
 		runner, n := c.nodes[(dc.i+1)%5], c.nodes[(dc.i+2)%5]
@@ -68,6 +70,7 @@ func TestDelayedFencingIsCanceledIfRequesterIsUnreachable(t *testing.T) {
 }
 
 func TestMinorityCancelsDelayedFencingOfRemoteNode(t *testing.T) {
+	parallel(t)
 	c := withEditedRemotes(t)
 	runner := c.nodes[(c.dc().i+1)%3]
 	c.isolateRunner(runner, func() { c.crashRemote(c.remote("far")) })

@@ -27,12 +27,13 @@ func (c *cluster) terminate(n *simNode) {
 func (c *cluster) spare(n *simNode) { c.setAttr(n.name, "terminate", "false") }
 
 func TestDelayedFencingIsCanceledWhenNoLongerNeeded(t *testing.T) {
+	parallel(t)
 	const disabled = `<cluster_property_set id="o"><nvpair id="o1" value="false"/></cluster_property_set>`
-	for name, tc := range map[string]struct{ cause, end func(*cluster, *simNode) }{
+	for name, tc := range namedVariants(t, map[string]struct{ cause, end func(*cluster, *simNode) }{
 		"cleanup":                {(*cluster).failStopOn, func(c *cluster, _ *simNode) { c.cleanUp(crmd.CleanupRequest{FailuresOnly: true}) }},
 		"no terminate attribute": {(*cluster).terminate, (*cluster).spare},
 		"fencing is disabled":    {(*cluster).terminate, func(c *cluster, _ *simNode) { c.modify("crm_config", disabled) }},
-	} {
+	}) {
 		withControl(t, name, func(t *testing.T, ends bool) {
 			c, n := withDelayedFencing(t)
 			tc.cause(c, n)
@@ -51,6 +52,7 @@ func TestDelayedFencingIsCanceledWhenNoLongerNeeded(t *testing.T) {
 }
 
 func TestClearingTerminateAttributeDoesNotCancelManualFencing(t *testing.T) {
+	parallel(t)
 	c, n := withDelayedFencing(t)
 	c.terminate(n)
 	c.dc().handleEvent(step.Fence{Token: 1 << 41, Node: n.name, Action: "reboot"})
@@ -61,6 +63,7 @@ func TestClearingTerminateAttributeDoesNotCancelManualFencing(t *testing.T) {
 }
 
 func TestTerminateAttributeCanBeClearedAndSetAgain(t *testing.T) {
+	parallel(t)
 	c, n := withDelayedFencing(t)
 	c.terminate(n)
 	c.spare(n)
@@ -73,6 +76,7 @@ func TestTerminateAttributeCanBeClearedAndSetAgain(t *testing.T) {
 // This test checks that a fencing delay does not start over when the scheduler runs again and plans the same
 // fencing.
 func TestUnrelatedChangesDoNotRestartFencingDelay(t *testing.T) {
+	parallel(t)
 	c, n := withDelayedFencing(t)
 	c.crash(n.i)
 	c.waitFor("fencing", time.Minute, c.isFencing)
@@ -86,6 +90,7 @@ func TestUnrelatedChangesDoNotRestartFencingDelay(t *testing.T) {
 // This test checks that a client's fencing request in a partition without quorum is neither canceled nor delayed when
 // the scheduler runs. The scheduler never plans a fencing in such a partition, but a client is allowed to request one.
 func TestSchedulerDoesNotDelayManualFencingInAMinorityPartition(t *testing.T) {
+	parallel(t)
 	withControl(t, "new plans", func(t *testing.T, replans bool) {
 		c, n := withDelayedFencing(t)
 		survivor := c.dc()

@@ -9,6 +9,7 @@ import (
 )
 
 func TestPastFencingFailuresDoNotPreventRetries(t *testing.T) {
+	parallel(t)
 	c := formedOnNode3(t, 2)
 	c.setClusterOption("stonith-max-attempts", "3")
 	works := false
@@ -27,6 +28,7 @@ func TestPastFencingFailuresDoNotPreventRetries(t *testing.T) {
 // stonith-max-attempts times. An administrator corrects a parameter of the device during the backoff that follows
 // the last attempt.
 func TestRepairedFenceDeviceIsRetriedAfterMaxAttempts(t *testing.T) {
+	parallel(t)
 	c := formedOnNode3(t, 2)
 	c.fenceOK = func(string) bool { return false }
 	c.crash(2)

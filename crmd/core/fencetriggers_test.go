@@ -10,7 +10,8 @@ import (
 )
 
 func TestSettingTerminateAttributeFencesNodeOnce(t *testing.T) {
-	for i := range 3 {
+	parallel(t)
+	for i := range variantsBelow(t, 3) {
 		c := formedCluster(t, 2630, withOption(fencedConfig(), "stonith-action", "off"))
 		c.reboots = true
 		c.setAttr(c.nodes[i].name, "terminate", "true")
@@ -20,6 +21,7 @@ func TestSettingTerminateAttributeFencesNodeOnce(t *testing.T) {
 }
 
 func TestFailedMonitorCausesFencingIfConfigured(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 2631, strings.Replace(fencedConfig(), `id="r0m"`, `id="r0m" on-fail="fence"`, 1))
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	c.crashResource("r0")
@@ -28,10 +30,11 @@ func TestFailedMonitorCausesFencingIfConfigured(t *testing.T) {
 }
 
 func TestUnseenNodesAreFencedConcurrentlyIfAllowed(t *testing.T) {
-	for _, row := range []struct {
+	parallel(t)
+	for _, row := range variants(t, []struct {
 		option, limit string // the cluster option to turn off, and the concurrency limit
 		first, all    int
-	}{{"maintenance-mode", "-1", 2, 2}, {"maintenance-mode", "1", 1, 2}, {"concurrent-fencing", "-1", 1, 2}, {"startup-fencing", "-1", 0, 0}} {
+	}{{"maintenance-mode", "-1", 2, 2}, {"maintenance-mode", "1", 1, 2}, {"concurrent-fencing", "-1", 1, 2}, {"startup-fencing", "-1", 0, 0}}) {
 		config := strings.Replace(fencedConfig(), `<nvpair id="fi1"`, `<nvpair id="l" name="pcmk_action_limit" value="`+row.limit+`"/><nvpair id="fi1"`, 1)
 		config = strings.Replace(config, "<nodes/>", `<nodes><node id="4" uname="node4"/><node id="5" uname="node5"/></nodes>`, 1)
 		c := newCluster(t, 2632, 5, withOption(config, row.option, "false"))
@@ -48,7 +51,8 @@ func TestUnseenNodesAreFencedConcurrentlyIfAllowed(t *testing.T) {
 }
 
 func TestPartitionWithoutQuorumFencesOnlyItself(t *testing.T) {
-	for policy, survives := range map[string]bool{"stop": true, "suicide": false} {
+	parallel(t)
+	for policy, survives := range namedVariants(t, map[string]bool{"stop": true, "suicide": false}) {
 		c := newCluster(t, 2633, 4, withOption(fencedConfig(), "no-quorum-policy", policy)).bootAndSettle()
 		c.crash(2)
 		c.crash(3)
@@ -61,6 +65,7 @@ func TestPartitionWithoutQuorumFencesOnlyItself(t *testing.T) {
 }
 
 func TestClusterStartupAndShutdownCauseNoSelfFencing(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2634, 3, withOption(fencedConfig(), "no-quorum-policy", "fence"))
 	c.boot(0)
 	c.runFor(time.Minute)

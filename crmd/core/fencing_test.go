@@ -41,7 +41,8 @@ func (c *cluster) isFencing() bool {
 // begins the fencing operation, and the fence device switches off the DC's node before the result arrives. The
 // client must be told that the fencing succeeded, and the next DC must not repeat the fencing.
 func TestDCIsFencedOnlyOnce(t *testing.T) {
-	for seed := range uint64(20) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(20)) {
 		c := formedCluster(t, 500+seed, fencedConfig())
 		dc := c.dc()
 		asks := c.nodes[(dc.i+1)%3]
@@ -66,7 +67,8 @@ func TestDCIsFencedOnlyOnce(t *testing.T) {
 // This test checks that a DC is fenced only once after a stop has failed on the DC's own node. The fencing kills
 // the DC before the result arrives, and the next DC must not repeat the fencing.
 func TestDCIsFencedOnceAfterFailedStop(t *testing.T) {
-	for seed := range uint64(20) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(20)) {
 		c := formedCluster(t, 530+seed, fencedConfig())
 		dc := c.dc()
 		rsc := ""
@@ -97,7 +99,8 @@ func TestDCIsFencedOnceAfterFailedStop(t *testing.T) {
 // This test checks that a fencing completes if the DC's controller dies in the middle of it. In some runs, the
 // DC's own node is running the fence device at that time. Afterward, no node may list the fencing as pending.
 func TestDCCrashLeavesNoFencingPending(t *testing.T) {
-	for seed := range uint64(30) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(30)) {
 		c := formedCluster(t, 560+seed, fencedConfig())
 		dc := c.dc()
 		lost := c.nodes[(dc.i+1)%3]
@@ -119,6 +122,7 @@ func TestDCCrashLeavesNoFencingPending(t *testing.T) {
 // running if the fence device only cuts off the node's storage or network, or if the device falsely reports
 // success.
 func TestFencedNodeThatStillRunsLeavesCluster(t *testing.T) {
+	parallel(t)
 	for reaction, resets := range map[string]int{"stop": 0, "panic": 1} {
 		config := strings.Replace(fencedConfig(), `<nvpair id="o1"`, `<nvpair id="o9" name="fence-reaction" value="`+reaction+`"/><nvpair id="o1"`, 1)
 		c := formedCluster(t, 600, config)
@@ -138,6 +142,7 @@ func TestFencedNodeThatStillRunsLeavesCluster(t *testing.T) {
 // This test checks that the second fencing level is tried as soon as the first level has timed out once. The
 // cluster must not retry the hung first level from every node before it moves on.
 func TestHungFencingLevelIsTriedOnlyOnce(t *testing.T) {
+	parallel(t)
 	config := strings.Replace(fencedConfig(), "<constraints/>", `<constraints/><fencing-topology>
 <fencing-level id="l1" target-pattern="node.*" index="1" devices="fence"/><fencing-level id="l2" target-pattern="node.*" index="2" devices="spare"/></fencing-topology>`, 1)
 	config = strings.Replace(config, "</resources>", `<primitive id="spare" class="stonith" type="fence_sim"/></resources>`, 1)
@@ -154,6 +159,7 @@ func TestHungFencingLevelIsTriedOnlyOnce(t *testing.T) {
 }
 
 func TestFencingHistoryIsClearedOnAllNodes(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 602, fencedConfig())
 	c.fenceOK = func(string) bool { return false }
 	const call = step.Token(7777)
@@ -181,7 +187,8 @@ func TestFencingHistoryIsClearedOnAllNodes(t *testing.T) {
 // success. When the late result arrives, the cluster must not mark the node as down, exclude the node from the
 // cluster, or retry the fencing. When the node crashes later, the cluster must fence the node again.
 func TestLateFencingResultDoesNotEvictRebootedNode(t *testing.T) {
-	for seed := range uint64(12) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(12)) {
 		c := formedCluster(t, 610+seed, fencedConfig())
 		c.fenceAnswerDelay = 8 * time.Second
 		n := c.nodes[c.runningOn("r0")[4]-'1']
@@ -212,7 +219,8 @@ func TestLateFencingResultDoesNotEvictRebootedNode(t *testing.T) {
 // success. Until the reboot, the node is in another partition, so the DC sees the node for the first time after
 // the reboot.
 func TestLateFencingResultDoesNotEvictPreviouslyUnseenNode(t *testing.T) {
-	for seed := range uint64(6) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(6)) {
 		c := newCluster(t, 650+seed, 3, fencedConfig())
 		c.part[2] = 1
 		for i := range c.nodes {
@@ -238,7 +246,8 @@ func TestLateFencingResultDoesNotEvictPreviouslyUnseenNode(t *testing.T) {
 // This test checks that a fencing is not repeated if the DC shuts down cleanly while a slow fence device is
 // rebooting another node. The target must be fenced exactly once, and the DC must not be fenced.
 func TestFencingIsNotRepeatedAfterDCShutdown(t *testing.T) {
-	for seed := range uint64(16) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(16)) {
 		c := formedCluster(t, 630+seed, fencedConfig())
 		c.fenceAnswerDelay = time.Duration(seed%4) * 700 * time.Millisecond
 		dc := c.dc()
@@ -262,6 +271,7 @@ func TestFencingIsNotRepeatedAfterDCShutdown(t *testing.T) {
 // This test checks that each mistake in the configuration of a fence device is logged exactly once, and before the
 // device is needed.
 func TestMisconfiguredFenceDeviceIsLoggedOnce(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 602, strings.Replace(fencedConfig(), "node4", "node7.example.com", 1))
 	const complaint = "fence: pcmk_host_list names node7.example.com, which is not a node"
 	if got := c.countLogged(complaint); got != 1 {

@@ -16,6 +16,7 @@ import (
 // reports success. A node normally reports its uptime in its election vote. Here the target
 // cannot store the CIB, so it reports a false uptime in order to lose the election.
 func TestLateFencingResultIsIgnoredIfUptimeIsUnknown(t *testing.T) {
+	parallel(t)
 	withControl(t, "the node cannot store the CIB", func(t *testing.T, unfit bool) {
 		c := newCluster(t, 2, 3, strings.Replace(fencedConfig(), "<nodes/>", `<nodes><node id="3" uname="node3"/></nodes>`, 1))
 		c.fenceAnswerDelay = 40 * time.Second

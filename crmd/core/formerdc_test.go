@@ -57,6 +57,7 @@ func fenceNode3WhileTheCIBOfTheDCHangs(t *testing.T) *cluster {
 }
 
 func TestFormerDCDoesNotMarkRebootedNodeAsFenced(t *testing.T) {
+	parallel(t)
 	c := fenceNode3WhileTheCIBOfTheDCHangs(t)
 	c.fenceOK = func(string) bool { return false }
 	c.killCRM(2, time.Hour)
@@ -66,6 +67,7 @@ func TestFormerDCDoesNotMarkRebootedNodeAsFenced(t *testing.T) {
 }
 
 func TestFormerDCDoesNotEraseAttributesOfRebootedNode(t *testing.T) {
+	parallel(t)
 	c := fenceNode3WhileTheCIBOfTheDCHangs(t)
 	c.setAttr("node3", "master-db", "100")
 	if c.runFor(time.Minute); c.attrOf("node3", "master-db") != "100" {
@@ -77,6 +79,7 @@ func TestFormerDCDoesNotEraseAttributesOfRebootedNode(t *testing.T) {
 // Node3 is fenced while the DC's CIB daemon hangs. Node3 then reboots, runs r0 and crashes again, and this time
 // fencing fails. The former DC's delayed write must not mark node3 as fenced, so r0 must not start elsewhere.
 func TestStaleFencingRecordDoesNotApplyToSecondCrash(t *testing.T) {
+	parallel(t)
 	c := fenceNode3WhileTheCIBOfTheDCHangs(t)
 	c.fenceOK = func(string) bool { return false }
 	c.crash(2)
@@ -87,7 +90,8 @@ func TestStaleFencingRecordDoesNotApplyToSecondCrash(t *testing.T) {
 }
 
 func TestMinorityDCPreservesRecordOfCleanShutdown(t *testing.T) {
-	for seed := range uint64(6) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(6)) {
 		c := formedUnderNode1(t, seed)
 		alone, stopped := c.nodes[1], c.nodes[2]
 		c.fenceOK = func(target string) bool { return target != alone.name }
@@ -106,7 +110,8 @@ func TestMinorityDCPreservesRecordOfCleanShutdown(t *testing.T) {
 }
 
 func TestFailedWriteOfNodeStateCausesNoFencing(t *testing.T) {
-	for seed := range uint64(3) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(3)) {
 		c := formedUnderNode1(t, seed)
 		refused := false
 		c.dropWrite = func(_ *simNode, req cib.Request) bool {
@@ -127,6 +132,7 @@ func TestFailedWriteOfNodeStateCausesNoFencing(t *testing.T) {
 // the DC crashes before it has become idle. The previously isolated node becomes the DC, and must not delete the
 // promotion score of node3.
 func TestNewDCKeepsAttributesOfANodeItDidNotSeeJoin(t *testing.T) {
+	parallel(t)
 	c := formedUnderNode1(t, 2)
 	dc, next, n := c.dc(), c.nodes[1-c.dc().i], c.nodes[2]
 	c.fenceOK = func(target string) bool { return target != next.name }
@@ -150,6 +156,7 @@ func TestNewDCKeepsAttributesOfANodeItDidNotSeeJoin(t *testing.T) {
 }
 
 func TestDaemonOutageCausesNoFencingDuringMaintenance(t *testing.T) {
+	parallel(t)
 	c := formedUnderNode1(t, 2)
 	n := c.nodes[2]
 	n.handleEvent(step.CIBLost{})

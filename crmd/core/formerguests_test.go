@@ -34,6 +34,7 @@ func (c *cluster) replaceContainer(r *simNode, container, xpath, xml string) {
 
 // The simulation's checker reports an error if r1 starts on another node while r1 is still running in the former guest.
 func TestReplacingContainerRestartsGuestNodeOnce(t *testing.T) {
+	parallel(t)
 	withControl(t, "the former guest is unreachable", func(t *testing.T, unreachable bool) {
 		c := withEditedRemotes(t)
 		inner := c.remote("inner")
@@ -50,6 +51,7 @@ func TestReplacingContainerRestartsGuestNodeOnce(t *testing.T) {
 }
 
 func TestOldReplicaStopsFirstWhenContainerRuntimeChanges(t *testing.T) {
+	parallel(t)
 	const bundle = `<bundle id="box"><meta_attributes id="bm"><nvpair id="bm1" name="target-role" value="Started"/></meta_attributes>
 <podman image="i"/><network control-port="3122"/><primitive id="served" class="ocf" provider="pacemaker" type="Dummy"/></bundle>`
 	c := newCluster(t, 1, 3, strings.Replace(fencedConfig(), "</resources>", bundle+"</resources>", 1))

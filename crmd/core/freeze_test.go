@@ -16,7 +16,8 @@ import (
 // The majority still believes that node5 is shut down, so it fences only node4, with a delayed SBD poison pill. If
 // r0 had moved to node5, r0 would still be running after the fencing of node4.
 func TestFreezePolicyPreventsMoveToNewlyBootedNode(t *testing.T) {
-	for name, boots := range map[string]bool{"control": false, "node boots": true} {
+	parallel(t)
+	for name, boots := range namedVariants(t, map[string]bool{"control": false, "node boots": true}) {
 		t.Run(name, func(t *testing.T) {
 			config := withOption(fencedConfig(), "no-quorum-policy", "freeze")
 			c := newCluster(t, 21, 5, strings.Replace(config, "fence_sim", "fence_sbd", 1))

@@ -10,7 +10,8 @@ import (
 )
 
 func TestHostIsNotBannedIfGuestCrashesWhileConnecting(t *testing.T) {
-	for seed := range uint64(5) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(5)) {
 		c, _ := formedWithRemotes(t, seed, "")
 		inner := c.remote("inner")
 		host := inner.far.host
@@ -32,6 +33,7 @@ func TestHostIsNotBannedIfGuestCrashesWhileConnecting(t *testing.T) {
 }
 
 func TestManuallyStoppedReplicaRestartsImmediately(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 1, 3, strings.Replace(fencedConfig(), "</resources>", `<bundle id="box"><podman image="i"/><network control-port="3122"/>
 <primitive id="served" class="ocf" provider="pacemaker" type="Dummy"/></bundle></resources>`, 1))
 	c.addRemote("box-0", "box-podman-0")

@@ -74,7 +74,8 @@ func (s *orderedRemote) setMaintenance(scope string, on bool) {
 // node. After the maintenance, the cluster tries to reconnect to the node. Meanwhile, an unrelated change triggers
 // another scheduler run, which must not start r2 either.
 func TestDependentResourceWaitsForRemoteReconnection(t *testing.T) {
-	for _, tc := range [][2]string{{"inner", "cluster"}, {"inner", "host"}, {"far", "cluster"}, {"far", "host"}} {
+	parallel(t)
+	for _, tc := range variants(t, [][2]string{{"inner", "cluster"}, {"inner", "host"}, {"far", "cluster"}, {"far", "host"}}) {
 		t.Run(tc[0]+" "+tc[1], func(t *testing.T) {
 			withControl(t, "new plan", func(t *testing.T, changes bool) {
 				s := newOrderedRemote(t, tc[0])
@@ -103,6 +104,7 @@ func TestDependentResourceWaitsForRemoteReconnection(t *testing.T) {
 // This test checks that a healthy guest is not switched off when maintenance mode ends. During the maintenance, an
 // administrator migrates the guest by hand, and the guest's former host then crashes.
 func TestMigratedGuestSurvivesCrashOfFormerHost(t *testing.T) {
+	parallel(t)
 	withControl(t, "the former host dies", func(t *testing.T, dies bool) {
 		s := newOrderedRemote(t, "inner")
 		s.setMaintenance("cluster", true)
@@ -128,6 +130,7 @@ func TestMigratedGuestSurvivesCrashOfFormerHost(t *testing.T) {
 // guest node. The guest crashes while its container resource is in maintenance, and an administrator cleans up the
 // failures before the maintenance ends.
 func TestDependentDoesNotStartWhileItsPrerequisiteIsOnACrashedGuest(t *testing.T) {
+	parallel(t)
 	withControl(t, "cleanup", func(t *testing.T, cleans bool) {
 		s := newOrderedRemote(t, "inner")
 		s.setOwnMeta("vm", "maintenance", true)
@@ -158,6 +161,7 @@ func (s *orderedRemote) banContainer() {
 // network outage during maintenance has disconnected the healthy guest, and a ban forces the guest to move when
 // the maintenance ends.
 func TestDependentStopsBeforeItsPrerequisiteOnADisconnectedGuest(t *testing.T) {
+	parallel(t)
 	withControl(t, "outage", func(t *testing.T, outage bool) {
 		s := newOrderedRemote(t, "inner")
 		s.setMaintenance("cluster", true)
@@ -180,14 +184,15 @@ func TestDependentStopsBeforeItsPrerequisiteOnADisconnectedGuest(t *testing.T) {
 // the host. In the end, all resources must be running. The resource r2 depends on r1, which runs in the guest. If
 // r1 has survived the event, the cluster must stop r2 before it stops r1.
 func TestDisconnectedGuestIsRecoveredAfterMaintenance(t *testing.T) {
-	for name, event := range map[string]func(*orderedRemote){
+	parallel(t)
+	for name, event := range namedVariants(t, map[string]func(*orderedRemote){
 		"the history is erased": func(s *orderedRemote) { s.cleanUp(crmd.CleanupRequest{}) },
 		"fencing is disabled":   func(s *orderedRemote) { s.setClusterOption("stonith-enabled", "false") },
 		"the guest is silent":   func(s *orderedRemote) { s.cutRemote(s.node, 70*time.Second) },
 		"the guest dies":        func(s *orderedRemote) { s.crashRemote(s.node) },
 		"the host dies":         func(s *orderedRemote) { s.crash(s.host.i) },
-	} {
-		for _, scope := range []string{"cluster", "host"} {
+	}) {
+		for _, scope := range variants(t, []string{"cluster", "host"}) {
 			t.Run(name+"/"+scope, func(t *testing.T) {
 				s := newOrderedRemote(t, "inner")
 				s.setMaintenance(scope, true)

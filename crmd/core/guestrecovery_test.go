@@ -12,6 +12,7 @@ import (
 // runs in the guest, and is colocated with an unmanaged clone. The clone has healthy instances on the other nodes,
 // so r1 can start on one of those nodes at once.
 func TestColocationWithUnmanagedCloneDoesNotDelayRecovery(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 1, 3, fencedConfig()).withRemotes("").bootAndSettle()
 	c.runFor(time.Minute)
 	c.modify("resources", `<clone id="base"><primitive id="`+cloned+`" class="ocf" provider="pacemaker" type="Dummy"/></clone>`)

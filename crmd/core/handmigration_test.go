@@ -14,7 +14,8 @@ import (
 // maintenance mode, an administrator migrates the guest's virtual machine and refreshes the resources. The guest
 // stays connected throughout, and must not be restarted when maintenance mode ends.
 func TestGuestSurvivesManualMigrationInMaintenanceMode(t *testing.T) {
-	for _, probe := range []time.Duration{0, 5 * time.Second} {
+	parallel(t)
+	for _, probe := range variants(t, []time.Duration{0, 5 * time.Second}) {
 		withControl(t, "a migration, and probes of "+probe.String(), func(t *testing.T, migrates bool) {
 			c := withEditedRemotes(t, `<nvpair id="vm-n"`, vmMigrates)
 			inner := c.remote("inner")
@@ -40,11 +41,12 @@ func TestGuestSurvivesManualMigrationInMaintenanceMode(t *testing.T) {
 // This test checks that a guest counts as running until the probe of its container has finished. Maintenance mode
 // ends while that probe is pending.
 func TestGuestKeepsRunningWhileContainerIsProbed(t *testing.T) {
-	for name, interrupt := range map[string]func(c *cluster, host *simNode){
+	parallel(t)
+	for name, interrupt := range namedVariants(t, map[string]func(c *cluster, host *simNode){
 		"second refresh":     func(c *cluster, _ *simNode) { c.cleanUp(crmd.CleanupRequest{}) },
 		"controller restart": func(c *cluster, host *simNode) { c.killCRM(host.i, 100*time.Millisecond) },
 		"new DC":             func(c *cluster, _ *simNode) { c.killCRM(c.dc().i, 100*time.Millisecond) },
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := withEditedRemotes(t)
 			inner := c.remote("inner")

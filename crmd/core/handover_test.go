@@ -13,6 +13,7 @@ import (
 // must move to another cluster node. Then r0 must be stopped on both the source and the target of the migration,
 // and be started again on "far".
 func TestAbandonedMigrationIsRecoveredEvenIfTheRemoteConnectionMoves(t *testing.T) {
+	parallel(t)
 	c := clusterMidMigration(t, "far")
 	c.wantR0On("far")
 	holder := c.nodes[c.holderOf(c.remote("far"))]

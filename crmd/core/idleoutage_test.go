@@ -22,8 +22,8 @@ func forEachIdleOutage(t *testing.T, test func(c *cluster, fail func(), setManag
 		"maintenance-mode": func(c *cluster, managed bool) { c.nodes[0].changeOption("maintenance-mode", fmt.Sprint(!managed)) },
 		"node maintenance": func(c *cluster, managed bool) { c.setAttr("node1", "maintenance", fmt.Sprint(!managed)) },
 	}
-	for daemon, lost := range map[string]step.Event{"cibd": step.CIBLost{}, "lrmd": step.LRMLost{}} {
-		for name, set := range settings {
+	for daemon, lost := range namedVariants(t, map[string]step.Event{"cibd": step.CIBLost{}, "lrmd": step.LRMLost{}}) {
+		for name, set := range namedVariants(t, settings) {
 			t.Run(daemon+"/"+name, func(t *testing.T) {
 				c := clusterWithResourcesOnNode1(t, fencedConfig())
 				c.modify("constraints", `<rsc_location id="no-device" rsc-pattern=".*" node="node3" score="-1"/>`)
@@ -39,6 +39,7 @@ func forEachIdleOutage(t *testing.T, test func(c *cluster, fail func(), setManag
 // daemon on node3 then becomes unusable. Node3 appears to be idle, but must not withdraw from the cluster. If
 // node3 withdrew, the refresh would succeed without finding r0.
 func TestRefreshFailsIfIdleNodeCannotProbe(t *testing.T) {
+	parallel(t)
 	forEachIdleOutage(t, func(c *cluster, fail func(), setManaged func(bool)) {
 		setManaged(false)
 		c.runFor(5 * time.Second)
@@ -57,6 +58,7 @@ func TestRefreshFailsIfIdleNodeCannotProbe(t *testing.T) {
 }
 
 func TestNodeWithAFailedDaemonDoesNotLeaveWhileAResourceIsUnmanaged(t *testing.T) {
+	parallel(t)
 	forEachIdleOutage(t, func(c *cluster, fail func(), setManaged func(bool)) {
 		fail()
 		c.runFor(time.Second)

@@ -29,6 +29,7 @@ func (c *cluster) awaitRecovery(limit time.Duration) time.Duration {
 }
 
 func TestFencingStillWorksAfterClearingFencingHistory(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 2700, fencedConfig())
 	n := c.nodes[(c.dc().i+1)%3]
 	for round := 1; round <= 3; round++ {
@@ -76,6 +77,7 @@ func (c *cluster) stopStack(n *simNode) {
 }
 
 func TestEarlierFencingDoesNotCountAfterNodeReboots(t *testing.T) {
+	parallel(t)
 	c := formedOnNode3(t, 2)
 	c.crash(2)
 	c.runFor(10 * time.Second)
@@ -89,7 +91,8 @@ func TestEarlierFencingDoesNotCountAfterNodeReboots(t *testing.T) {
 }
 
 func TestCleanlyStoppedNodeIsNotFencedAfterTheStatusSectionIsLost(t *testing.T) {
-	for want, maintenance := range []string{"false", "true"} {
+	parallel(t)
+	for want, maintenance := range variants(t, []string{"false", "true"}) {
 		c := formedOnNode3(t, 2)
 		c.setClusterOption("maintenance-mode", maintenance)
 		c.stopStack(c.nodes[2])
@@ -102,6 +105,7 @@ func TestCleanlyStoppedNodeIsNotFencedAfterTheStatusSectionIsLost(t *testing.T) 
 }
 
 func TestLongTokenTimeoutCausesNoSecondFencing(t *testing.T) {
+	parallel(t)
 	c := formedOnNode3(t, 10)
 	for _, n := range c.nodes {
 		n.handleEvent(step.RingTimeouts{Token: 11 * time.Second, Consensus: 13 * time.Second})
@@ -117,6 +121,7 @@ func TestLongTokenTimeoutCausesNoSecondFencing(t *testing.T) {
 }
 
 func TestFencingSucceedsIfTargetRebootsVeryQuickly(t *testing.T) {
+	parallel(t)
 	c := formedOnNode3(t, 2)
 	c.nodes[0].handleEvent(step.Fence{Token: 7777, Node: "node3", Action: "reboot"})
 	c.waitFor("the device", time.Minute, func() bool { return c.fenced["node3"] > 0 })
@@ -134,7 +139,8 @@ func TestFencingSucceedsIfTargetRebootsVeryQuickly(t *testing.T) {
 }
 
 func TestRebootRequestFailsUnlessFenceDeviceConfirms(t *testing.T) {
-	for _, seed := range []uint64{2, 3} { // with and without boot IDs
+	parallel(t)
+	for _, seed := range variants(t, []uint64{2, 3}) { // with and without boot IDs
 		c := formedOnNode3(t, seed)
 		c.deadDevice = "fence"
 		c.split(map[int]int{2: 1})
@@ -151,6 +157,7 @@ func TestRebootRequestFailsUnlessFenceDeviceConfirms(t *testing.T) {
 }
 
 func TestLateFencingResultDoesNotApplyToNextBoot(t *testing.T) {
+	parallel(t)
 	c := formedOnNode3(t, 2)
 	c.fenceAnswerDelay = 20 * time.Second
 	c.crash(2)
@@ -163,6 +170,7 @@ func TestLateFencingResultDoesNotApplyToNextBoot(t *testing.T) {
 }
 
 func TestDelayedFencingIsCanceledWhenNodeReturns(t *testing.T) {
+	parallel(t)
 	c := formedOnNode3(t, 2)
 	c.configure("resources", deviceParameter("pcmk_delay_base", "20s"))
 	c.split(map[int]int{2: 1})
@@ -175,6 +183,7 @@ func TestDelayedFencingIsCanceledWhenNodeReturns(t *testing.T) {
 }
 
 func TestFencingIsRecordedForUnconnectedRemoteNode(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 1, 3, fencedConfig()).withRemotes(reconnects)
 	c.crashRemote(c.remote("far"))
 	for i := range c.nodes {
@@ -190,7 +199,8 @@ func TestFencingIsRecordedForUnconnectedRemoteNode(t *testing.T) {
 }
 
 func TestControllerCrashLoopDoesNotDelayRecovery(t *testing.T) {
-	for _, lifetime := range []time.Duration{time.Millisecond, time.Second} {
+	parallel(t)
+	for _, lifetime := range variants(t, []time.Duration{time.Millisecond, time.Second}) {
 		c := formedCluster(t, 11, withFastMonitors(fencedConfig()))
 		victim := c.nodes[(int(c.runningOn("r0")[4]-'1')+1)%3]
 		var kill func()

@@ -43,6 +43,7 @@ func clusterWithR0OnFollower(t *testing.T, config string) (*cluster, *simNode) {
 // In the following tests, the simulation fails if r0 is ever active on two nodes.
 
 func TestTooOldNodeIsRefusedAndFenced(t *testing.T) {
+	parallel(t)
 	c, old := clusterWithR0OnFollower(t, fencedConfig())
 	c.makeTooOld(old)
 	c.killCRM(old.i, 100*time.Millisecond)
@@ -53,6 +54,7 @@ func TestTooOldNodeIsRefusedAndFenced(t *testing.T) {
 }
 
 func TestTooOldNodeBlocksStartsIfFencingIsDisabled(t *testing.T) {
+	parallel(t)
 	c, old := clusterWithR0OnFollower(t, unfencedConfig())
 	starts := c.check.starts
 	c.makeTooOld(old)
@@ -65,6 +67,7 @@ func TestTooOldNodeBlocksStartsIfFencingIsDisabled(t *testing.T) {
 }
 
 func TestTooOldDCFencesNodeBeforeRecoveringItsResources(t *testing.T) {
+	parallel(t)
 	c, upgraded := clusterWithR0OnFollower(t, fencedConfig())
 	c.makeTooOld(c.dc())
 	imitate := c.dropMessage
@@ -80,6 +83,7 @@ func TestTooOldDCFencesNodeBeforeRecoveringItsResources(t *testing.T) {
 
 // A member that has not announced its versions might just be slow, so the DC must not treat it as too old.
 func TestMemberIsNotRefusedBeforeItAnnouncesItsVersions(t *testing.T) {
+	parallel(t)
 	c, slow := clusterWithR0OnFollower(t, fencedConfig())
 	c.dropMessage = func(from, _ *simNode, m *wire.Message) bool { return from == slow && m.Vote != nil }
 	c.killCRM(slow.i, 100*time.Millisecond)

@@ -14,7 +14,8 @@ import (
 // original timeout expires. This applies even if an administrator has lowered the timeout or deleted the resource in
 // the meantime.
 func TestNewDCHonorsOriginalTimeoutOfRunningOperation(t *testing.T) {
-	for name, edit := range map[string]func(c *cluster){
+	parallel(t)
+	for name, edit := range namedVariants(t, map[string]func(c *cluster){
 		"resource deleted": func(c *cluster) {
 			c.deleteElement("prefer-slow")
 			c.deleteElement("slow")
@@ -23,7 +24,7 @@ func TestNewDCHonorsOriginalTimeoutOfRunningOperation(t *testing.T) {
 			c.modify("resources", `<primitive id="slow"><operations><op id="slow-start" timeout="20s"/></operations></primitive>`)
 			c.setMeta("slow", "target-role", "Stopped")
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			config := strings.Replace(fencedConfig(), "</resources>", `<primitive id="slow" class="ocf" provider="pacemaker" type="Dummy">
 <operations><op id="slow-start" name="start" interval="0" timeout="600s"/></operations></primitive></resources>`, 1)
@@ -47,6 +48,7 @@ func TestNewDCHonorsOriginalTimeoutOfRunningOperation(t *testing.T) {
 // operations began under the previous DC. The new DC cannot see them, because the CIB does not record notify operations
 // as pending.
 func TestNewDCWaitsForStopsThatAreDelayedByNotifications(t *testing.T) {
+	parallel(t)
 	config := withPromotable(fencedConfig(), `<nvpair id="dbs-notify" name="notify" value="true"/>`)
 	config = strings.Replace(config, `<op id="db-promoted"`, `<op id="n" name="notify" interval="0" timeout="600s"/><op id="db-promoted"`, 1)
 	c := newCluster(t, 8, 3, config).bootAndSettle()
@@ -66,6 +68,7 @@ func TestNewDCWaitsForStopsThatAreDelayedByNotifications(t *testing.T) {
 // been lost. The executor restarts during a probe, so the controller repeats the probe. The controller then
 // restarts too, and loses the key. The resource must keep running.
 func TestRepeatedProbeIsNotMistakenForFailure(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()
 	c.setMeta("r0", "migration-threshold", "1")
 	n := c.nodes[2]

@@ -17,6 +17,7 @@ func withAndWithout(t *testing.T, ingredient string, scenario func(t *testing.T,
 }
 
 func TestStopUsesOldParametersAfterRefreshDuringPromotion(t *testing.T) {
+	parallel(t)
 	state := func(value string) string {
 		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`
 	}
@@ -52,6 +53,7 @@ func r0OnNode1() string {
 // This test checks that a failed stop causes fencing even after a refresh has erased the resource's history. An
 // administrator refreshes a running resource whose monitor and stop actions both fail.
 func TestFailedStopAfterRefreshCausesFencing(t *testing.T) {
+	parallel(t)
 	withAndWithout(t, "refresh", func(t *testing.T, refresh bool) {
 		c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 		c.runFor(time.Second)
@@ -71,6 +73,7 @@ func TestFailedStopAfterRefreshCausesFencing(t *testing.T) {
 // not show r0 as running until the new probe ends. During that probe, node1 is fenced from storage. Node1 must
 // then either stop r0 or reset itself. It must not leave the cluster cleanly while r0 is active.
 func TestFencedNodeStopsAResourceThatIsBeingRefreshed(t *testing.T) {
+	parallel(t)
 	withAndWithout(t, "controller restart", func(t *testing.T, restart bool) {
 		config := strings.Replace(withStorageFencing(r0OnNode1()), `id="r0m"`, `id="r0m" timeout="60s"`, 1)
 		c := newCluster(t, 2, 3, config).bootAndSettle()
@@ -97,7 +100,8 @@ func TestFencedNodeStopsAResourceThatIsBeingRefreshed(t *testing.T) {
 // returns "invalid parameter" or "not installed". The cluster must stop the resource on its current node before
 // starting the resource elsewhere.
 func TestResourceIsStoppedIfProbeFailsAfterRefresh(t *testing.T) {
-	for _, exit := range []int{2, 5} {
+	parallel(t)
+	for _, exit := range variants(t, []int{2, 5}) {
 		c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 		c.runFor(time.Second)
 		c.failures["r0 monitor node1"] = exit

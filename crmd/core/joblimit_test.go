@@ -12,6 +12,7 @@ import (
 // one. Each finished stop must free the node's job slot for the next stop. Otherwise, the transition would end
 // early and the scheduler would have to run again.
 func TestJobLimitOfOneDoesNotEndTransitionEarly(t *testing.T) {
+	parallel(t)
 	const stops = 4
 	c := newCluster(t, 2, 3, fencedConfig()).withSlowStops(stops, 5*time.Second).bootAndSettle()
 	c.setClusterOption("node-action-limit", "1")

@@ -26,6 +26,7 @@ func (c *cluster) reloadPromotable() {
 // The simulation's checker fails this test if a second instance is promoted before the degraded instance has been
 // demoted.
 func TestDegradedInstanceStaysPromotedAfterReload(t *testing.T) {
+	parallel(t)
 	c, promoted := withPromotedInstance(t)
 	c.failures["db monitor "+promoted.name] = 191
 	c.startRefresh(cloned)
@@ -44,12 +45,13 @@ func TestDegradedInstanceStaysPromotedAfterReload(t *testing.T) {
 // This test checks that a promoted instance that has failed is demoted before it is stopped. The scheduler must
 // still know the instance's role after the failure, because r0 depends on the promoted role and has to stop first.
 func TestFailedInstanceIsDemotedBeforeStop(t *testing.T) {
+	parallel(t)
 	reload := func(c *cluster, n *simNode) {
 		c.slow["db reload-agent"] = 5 * time.Second
 		c.reloadPromotable()
 		c.awaitAgent(n, cloned, "reload-agent", time.Minute)
 	}
-	for name, fail := range map[string]func(c *cluster, n *simNode){
+	for name, fail := range namedVariants(t, map[string]func(c *cluster, n *simNode){
 		"executor dies during a reload": func(c *cluster, n *simNode) {
 			reload(c, n)
 			n.lrm.restart()
@@ -72,7 +74,7 @@ func TestFailedInstanceIsDemotedBeforeStop(t *testing.T) {
 			c.runFor(5 * time.Second)
 			c.deleteElement("upkeep")
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c, promoted := withPromotedInstance(t)
 			c.modify("constraints", `<rsc_order id="order" first="dbs" first-action="promote" then="r0" then-action="start"/>`)
@@ -97,6 +99,7 @@ func TestFailedInstanceIsDemotedBeforeStop(t *testing.T) {
 }
 
 func TestOnFailStopPolicySurvivesDaemonRestart(t *testing.T) {
+	parallel(t)
 	for name, restart := range map[string]func(c *cluster){
 		"controller": func(c *cluster) { c.killCRM(0, 100*time.Millisecond) },
 		"executor":   func(c *cluster) { c.nodes[0].lrm.restart() },

@@ -9,11 +9,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
-var simResources = flag.Int("sim.resources", 48, "resources of the large cluster")
+var simResources = flag.Int("sim.resources", tier.Pick(16, 48), "resources of the large cluster")
 
 func TestLargeClusterRecoversFromLossOfFourNodes(t *testing.T) {
+	parallel(t)
 	var more strings.Builder
 	for i := len(all); i < *simResources; i++ {
 		fmt.Fprintf(&more, `<primitive id="r%d" class="ocf" provider="pacemaker" type="Dummy">

@@ -17,6 +17,7 @@ func newSlowlyStoppingCluster(t *testing.T) *cluster {
 // This test checks that the last node to finish a cluster-wide shutdown does not fence itself. All nodes shut down
 // at about the same time. Node3 takes longest, so it loses quorum while it is still stopping a resource.
 func TestClusterShutdownCausesNoSelfFencingOfLastNode(t *testing.T) {
+	parallel(t)
 	c := newSlowlyStoppingCluster(t)
 	c.nodes[2].shutDown()
 	c.runFor(time.Second)
@@ -34,6 +35,7 @@ func TestClusterShutdownCausesNoSelfFencingOfLastNode(t *testing.T) {
 }
 
 func TestPeerCrashDuringShutdownCausesSelfFencing(t *testing.T) {
+	parallel(t)
 	c := newSlowlyStoppingCluster(t)
 	c.nodes[2].shutDown()
 	c.runFor(time.Second)

@@ -12,7 +12,8 @@ import (
 // This test checks that the watchdog does not reset the last node of a cluster that is shut down node by node.
 // Node1 and node2 shut down cleanly. The controller of the idle node3 then restarts, and node3 shuts down too.
 func TestLastNodeIsNotResetAfterControllerRestart(t *testing.T) {
-	for _, wait := range []time.Duration{0, 300 * time.Millisecond, time.Second, 3 * time.Second, 30 * time.Second} {
+	parallel(t)
+	for _, wait := range variants(t, []time.Duration{0, 300 * time.Millisecond, time.Second, 3 * time.Second, 30 * time.Second}) {
 		t.Run(fmt.Sprint(wait), func(t *testing.T) {
 			c := clusterWithIdleNode3(t, "true")
 			for i := range 2 {

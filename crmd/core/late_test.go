@@ -32,6 +32,7 @@ func rebootDuringFencing(t *testing.T, seed uint64, strays ...string) *cluster {
 }
 
 func TestRebootedNodeStartsNothingWhileFencingIsPending(t *testing.T) {
+	parallel(t)
 	c := rebootDuringFencing(t, 2)
 	if c.runningOn("r0") == "node3" {
 		c.fatalf("r0 started on node3 while the device was running")
@@ -46,6 +47,7 @@ func TestRebootedNodeStartsNothingWhileFencingIsPending(t *testing.T) {
 }
 
 func TestRebootedNodeWithoutResourcesIsNotFencedTwice(t *testing.T) {
+	parallel(t)
 	c := rebootDuringFencing(t, 2)
 	c.runFor(4 * time.Second)
 	c.crash(2)
@@ -56,6 +58,7 @@ func TestRebootedNodeWithoutResourcesIsNotFencedTwice(t *testing.T) {
 }
 
 func TestLateFencingResultIsIgnoredForNodeWithResources(t *testing.T) {
+	parallel(t)
 	c := rebootDuringFencing(t, 2, "r0")
 	c.runFor(4 * time.Second)
 	c.split(map[int]int{2: 1})
@@ -64,6 +67,7 @@ func TestLateFencingResultIsIgnoredForNodeWithResources(t *testing.T) {
 }
 
 func TestLateFencingResultIsIgnoredForUnprobedNode(t *testing.T) {
+	parallel(t)
 	c := formedOnNode3(t, 2)
 	c.fenceAnswerDelay = 15 * time.Second
 	c.crash(2)
@@ -79,6 +83,7 @@ func TestLateFencingResultIsIgnoredForUnprobedNode(t *testing.T) {
 }
 
 func TestManualConfirmationIsRefusedForConnectedRemoteNode(t *testing.T) {
+	parallel(t)
 	c, _ := formedWithRemotes(t, 1, reconnects)
 	starts := c.check.starts
 	c.dc().handleEvent(step.ConfirmFenced{Token: 7777, Node: "far"})
@@ -89,6 +94,7 @@ func TestManualConfirmationIsRefusedForConnectedRemoteNode(t *testing.T) {
 }
 
 func TestManualConfirmationRecoversLostRemoteNode(t *testing.T) {
+	parallel(t)
 	c, far := formedWithRemotes(t, 1, reconnects)
 	c.fenceOK = func(string) bool { return false }
 	c.crashRemote(far)
@@ -98,6 +104,7 @@ func TestManualConfirmationRecoversLostRemoteNode(t *testing.T) {
 }
 
 func TestDCRoleMovesIfSchedulerTimesOut(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 2, fencedConfig())
 	old := c.dc()
 	c.schedulerDelay = time.Hour

@@ -15,7 +15,9 @@ import (
 // that wait, a third node is briefly isolated and becomes the DC of its own partition. This second DC announces that
 // the fencing is abandoned. The announcement is delivered after the partitions have merged.
 func TestFencingCompletesEvenIfAnIsolatedDCDeclaresItAbandoned(t *testing.T) {
-	for early := time.Duration(0); early <= 4*time.Millisecond; early += time.Millisecond {
+	parallel(t)
+	for ms := range variantsBelow(t, 5) {
+		early := time.Duration(ms) * time.Millisecond
 		c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 		dc := c.dc()
 		lost, isolated := c.nodes[(dc.i+1)%5], c.nodes[(dc.i+2)%5]

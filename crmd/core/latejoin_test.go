@@ -30,7 +30,8 @@ func clusterWithUnjoinedNode3(t *testing.T, config string) *cluster {
 }
 
 func TestUnjoinedMemberIsFencedAtJoinDeadline(t *testing.T) {
-	for name, prepare := range map[string]func(*cluster){
+	parallel(t)
+	for name, prepare := range namedVariants(t, map[string]func(*cluster){
 		"running":       func(*cluster) {},
 		"shutting down": func(c *cluster) { c.setAttr("node3", "shutdown", "1") },
 		"failure is not written at once": func(c *cluster) {
@@ -44,7 +45,7 @@ func TestUnjoinedMemberIsFencedAtJoinDeadline(t *testing.T) {
 			}
 			c.graphs = 0
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithUnjoinedNode3(t, fencedConfig())
 			c.runFor(time.Second)
@@ -59,6 +60,7 @@ func TestUnjoinedMemberIsFencedAtJoinDeadline(t *testing.T) {
 }
 
 func TestLateJoinSucceedsIfFencingFails(t *testing.T) {
+	parallel(t)
 	c := clusterWithUnjoinedNode3(t, fencedConfig())
 	c.fenceOK = func(string) bool { return false }
 	starts := c.check.starts
@@ -74,6 +76,7 @@ func TestLateJoinSucceedsIfFencingFails(t *testing.T) {
 // controller process. The DC sends the command just after that process has died. The restarted controller receives
 // the command before it knows which node is the DC, and must keep running.
 func TestShutdownCommandDoesNotApplyToRestartedController(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 2, fencedConfig())
 	dc := c.dc()
 	n, sent := c.nodes[(dc.i+1)%3], false

@@ -49,7 +49,8 @@ func remoteBesideStorageFencing(t *testing.T, size int) (c *cluster, dc *simNode
 // other nodes complete the fencing, reconnect to the rebooted remote node and start r0 there. The partition then
 // heals. Only after that does the power switch answer the DC's original request.
 func TestRejoinedDCIgnoresAStaleFencingResultForARemoteNode(t *testing.T) {
-	for name, size := range map[string]int{"three nodes": 3, "two_node": 2} {
+	parallel(t)
+	for name, size := range namedVariants(t, map[string]int{"three nodes": 3, "two_node": 2}) {
 		t.Run(name, func(t *testing.T) {
 			c, dc := remoteBesideStorageFencing(t, size)
 			c.fenceAnswerDelay = 55 * time.Second
@@ -91,6 +92,7 @@ func (c *cluster) announceAsFormerDC(from *simNode, target string) {
 // This test checks that a connected remote node keeps its resources when the DC of another partition announces an
 // old fencing result for that remote node.
 func TestConnectedRemoteNodeIgnoresStaleFencingResult(t *testing.T) {
+	parallel(t)
 	c := withEditedRemotes(t)
 	c.announceAsFormerDC(c.nodes[(c.dc().i+1)%3], "far")
 	// The simulation reports an error if r0 starts on a second node while r0 is still running on the remote node.
@@ -106,7 +108,8 @@ func TestConnectedRemoteNodeIgnoresStaleFencingResult(t *testing.T) {
 // before it has stopped its resources. The cluster must not conclude that the member is down,
 // and must fence it.
 func TestLostNodeIsFencedDespiteAStaleFencingResult(t *testing.T) {
-	for name, config := range map[string]string{"power": fencedConfig(), "storage": withStorageFencing(fencedConfig())} {
+	parallel(t)
+	for name, config := range namedVariants(t, map[string]string{"power": fencedConfig(), "storage": withStorageFencing(fencedConfig())}) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 1, 3, config).bootAndSettle()
 			former, host := c.nodes[(c.dc().i+1)%3], c.nodes[(c.dc().i+2)%3]

@@ -16,6 +16,7 @@ import (
 // first device in its fencing level. The test slows down the scheduler, so that the DC has not canceled the fencing yet
 // and RecheckFence has to detect the reboot by itself.
 func TestSecondFenceDeviceDoesNotRunAfterTargetReboot(t *testing.T) {
+	parallel(t)
 	withControl(t, "second device", func(t *testing.T, hasFirst bool) {
 		c := levelCluster(t, harmlessAgent, hasFirst)
 		target := c.nodes[(c.dc().i+1)%3]

@@ -74,9 +74,10 @@ func (m *lockManager) wantFailure(limit time.Duration) {
 const kickTimeout = 5 * time.Minute
 
 func TestLockManagerSharesTheClustersFencing(t *testing.T) {
-	for _, action := range []string{"reboot", "off"} {
-		for _, delay := range []time.Duration{0, 300 * time.Millisecond, 10 * time.Second, 2 * time.Minute} {
-			for _, reboots := range []bool{false, true} {
+	parallel(t)
+	for _, action := range variants(t, []string{"reboot", "off"}) {
+		for _, delay := range variants(t, []time.Duration{0, 300 * time.Millisecond, 10 * time.Second, 2 * time.Minute}) {
+			for _, reboots := range variants(t, []bool{false, true}) {
 				m := newLockManager(t, fencedConfig())
 				m.setClusterOption("stonith-action", action)
 				m.reboots = reboots
@@ -91,6 +92,7 @@ func TestLockManagerSharesTheClustersFencing(t *testing.T) {
 }
 
 func TestLockManagerAcceptsAResultThatArrivesAfterTheReboot(t *testing.T) {
+	parallel(t)
 	m := newLockManager(t, fencedConfig())
 	m.reboots, m.fenceAnswerDelay = true, 15*time.Second
 	m.lose()
@@ -103,7 +105,8 @@ func TestLockManagerAcceptsAResultThatArrivesAfterTheReboot(t *testing.T) {
 }
 
 func TestFencingOfAnEarlierIncarnationDoesNotSatisfyTheLockManager(t *testing.T) {
-	for title, fail := range map[string]func(*lockManager){
+	parallel(t)
+	for title, fail := range namedVariants(t, map[string]func(*lockManager){
 		"the node is lost again":     (*lockManager).lose,
 		"only the lock manager dies": func(m *lockManager) { m.failedIn = m.ring },
 		"the node is lost and returns unfenced": func(m *lockManager) {
@@ -112,7 +115,7 @@ func TestFencingOfAnEarlierIncarnationDoesNotSatisfyTheLockManager(t *testing.T)
 			m.runFor(20 * time.Second)
 		},
 		"the controller has not seen the loss yet": func(m *lockManager) { m.ring++; m.failedIn = m.ring },
-	} {
+	}) {
 		t.Run(title, func(t *testing.T) {
 			m := newLockManager(t, fencedConfig())
 			m.lose()
@@ -131,6 +134,7 @@ func TestFencingOfAnEarlierIncarnationDoesNotSatisfyTheLockManager(t *testing.T)
 }
 
 func TestLockManagerWaitsUntilTheControllerHasSeenItsRing(t *testing.T) {
+	parallel(t)
 	m := newLockManager(t, fencedConfig())
 	m.lose()
 	m.runFor(10 * time.Second)
@@ -141,6 +145,7 @@ func TestLockManagerWaitsUntilTheControllerHasSeenItsRing(t *testing.T) {
 }
 
 func TestNodeWhoseLockManagerDiedIsFencedOnce(t *testing.T) {
+	parallel(t)
 	m := newLockManager(t, fencedConfig())
 	m.reboots, m.failedIn = true, m.ring
 	m.ask(kickTimeout)
@@ -148,6 +153,7 @@ func TestNodeWhoseLockManagerDiedIsFencedOnce(t *testing.T) {
 }
 
 func TestNodeThatRebootedUnfencedGetsTimeToRejoinTheLockManager(t *testing.T) {
+	parallel(t)
 	for _, hangsUp := range []bool{false, true} {
 		m := newLockManager(t, fencedConfig())
 		m.setClusterOption("maintenance-mode", "true")
@@ -168,6 +174,7 @@ func TestNodeThatRebootedUnfencedGetsTimeToRejoinTheLockManager(t *testing.T) {
 }
 
 func TestLockManagerWithoutDevicesWaitsForTheAdministrator(t *testing.T) {
+	parallel(t)
 	m := newLockManager(t, unfencedConfig())
 	m.lose()
 	m.ask(time.Minute)
@@ -182,6 +189,7 @@ func TestLockManagerWithoutDevicesWaitsForTheAdministrator(t *testing.T) {
 }
 
 func TestLockManagerWithoutQuorumFencesNobody(t *testing.T) {
+	parallel(t)
 	m := newLockManager(t, fencedConfig())
 	m.fenceOK = func(target string) bool { return target == m.target.name }
 	m.split(map[int]int{m.client.i: 1})
@@ -193,6 +201,7 @@ func TestLockManagerWithoutQuorumFencesNobody(t *testing.T) {
 }
 
 func TestLockManagerSurvivesTheLossOfTheDC(t *testing.T) {
+	parallel(t)
 	m := newLockManager(t, fencedConfig())
 	m.target = m.dc()
 	m.lose()
@@ -211,6 +220,7 @@ func TestLockManagerSurvivesTheLossOfTheDC(t *testing.T) {
 
 // A stopped node counts as fenced on a device's word alone, because it runs no resources. Its kernel might still write.
 func TestFalseFencingOfAStoppedNodeDoesNotSatisfyTheLockManager(t *testing.T) {
+	parallel(t)
 	m := newLockManager(t, fencedConfig())
 	m.devicesLie = true
 	m.target.shutDown()
@@ -226,6 +236,7 @@ func TestFalseFencingOfAStoppedNodeDoesNotSatisfyTheLockManager(t *testing.T) {
 }
 
 func TestUnfencingEndsTheProofForTheLockManager(t *testing.T) {
+	parallel(t)
 	m := newLockManager(t, withStorageFencing(fencedConfig()))
 	m.lose()
 	m.ask(kickTimeout)

@@ -36,6 +36,7 @@ func (m *lockManager) wantRefusedWatchdog() {
 }
 
 func TestLockManagerAcceptsTheWatchdogOfANodeWithAController(t *testing.T) {
+	parallel(t)
 	m := newLockManager(t, watchdogConfig())
 	m.target.shutDown()
 	m.waitFor("shutdown", time.Minute, m.target.hasLeft)
@@ -49,6 +50,7 @@ func TestLockManagerAcceptsTheWatchdogOfANodeWithAController(t *testing.T) {
 }
 
 func TestLockManagerDistrustsTheWatchdogOfABootWithoutController(t *testing.T) {
+	parallel(t)
 	m := newLockManager(t, watchdogConfig())
 	m.lose()
 	m.runFor(time.Minute)
@@ -67,10 +69,11 @@ func TestLockManagerDistrustsTheWatchdogOfABootWithoutController(t *testing.T) {
 }
 
 func TestSlowResultOfAnEarlierFencingDoesNotSatisfyTheLockManager(t *testing.T) {
-	for title, boot := range map[string]func(*lockManager){
+	parallel(t)
+	for title, boot := range namedVariants(t, map[string]func(*lockManager){
 		"without a controller": (*lockManager).bootWithoutController,
 		"with a controller":    func(m *lockManager) { m.boot(m.target.i) },
-	} {
+	}) {
 		t.Run(title, func(t *testing.T) {
 			m := newLockManager(t, fencedConfig())
 			m.fenceAnswerDelay = 20 * time.Second

@@ -14,9 +14,10 @@ import (
 // still stopping on node2. Depending on the subtest, the prerequisite is a promoted instance, the only instance of a
 // clone, or a resource set with require-all=false.
 func TestDependentsRestartAfterLossOfOnlyCloneInstance(t *testing.T) {
+	parallel(t)
 	const order = `<rsc_order id="after" first="r0" then="g"/>`
 	const onNode3 = `<rsc_location id="home" rsc="dbs" node="node3" score="1000"/>`
-	for name, test := range map[string]struct{ meta, constraints, prerequisite string }{
+	for name, test := range namedVariants(t, map[string]struct{ meta, constraints, prerequisite string }{
 		"promoted instance": {"", `<rsc_location id="home" rsc="dbs" role="Promoted" node="node3" score="1000"/>
 <rsc_location id="next" rsc="dbs" role="Promoted" node="node1" score="500"/>
 <rsc_order id="after" first="dbs" first-action="promote" then="g" then-action="start"/>`, promotedOf(cloned)},
@@ -26,7 +27,7 @@ func TestDependentsRestartAfterLossOfOnlyCloneInstance(t *testing.T) {
 <expression id="other" attribute="#uname" operation="ne" value="node3"/></rule></rsc_location><rsc_order id="after">
 <resource_set id="either" sequential="false" require-all="false"><resource_ref id="r0"/><resource_ref id="dbs"/></resource_set>
 <resource_set id="dependent"><resource_ref id="g"/></resource_set></rsc_order>`, "r0"},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			withControl(t, "the node rejoins", func(t *testing.T, rejoins bool) {
 				config := strings.Replace(withDependentGroup(withPromotable(fencedConfig(), test.meta)), order, test.constraints, 1)
@@ -56,6 +57,7 @@ func TestDependentsRestartAfterLossOfOnlyCloneInstance(t *testing.T) {
 // starts r0 again. The order constraints are "start r0, then promote db" and "promote db, then start the group g".
 // Node3 runs r0 and is fenced. Node3 then rejoins while the group is still stopping.
 func TestInstanceIsDemotedAfterLossOfPrerequisite(t *testing.T) {
+	parallel(t)
 	withControl(t, "the node rejoins", func(t *testing.T, rejoins bool) {
 		c := newCluster(t, 1, 3, strings.Replace(withDependentGroup(withPromotable(fencedConfig(), "")),
 			`<rsc_order id="after" first="r0" then="g"/>`, `<rsc_location id="home" rsc="dbs" role="Promoted" node="node2" score="1000"/>
@@ -83,6 +85,7 @@ func TestInstanceIsDemotedAfterLossOfPrerequisite(t *testing.T) {
 // This test checks that a prerequisite does not count as lost merely because its operation history was erased. The
 // resources that depend on the prerequisite must keep running while the prerequisite is probed.
 func TestErasingHistoryOfPrerequisiteDoesNotRestartDependents(t *testing.T) {
+	parallel(t)
 	const promotedOn = `<rsc_location id="home" rsc="dbs" role="Promoted" node="NODE" score="1000"/>
 <rsc_order id="upper" first="dbs" first-action="promote" then="g" then-action="start"/>`
 	const onNode3 = `<rsc_location id="home" rsc="dbs" node="node3" score="1000"/>`
@@ -104,8 +107,8 @@ func TestErasingHistoryOfPrerequisiteDoesNotRestartDependents(t *testing.T) {
 		"refresh of the prerequisites": func(c *cluster) { c.startRefresh(cloned); c.startRefresh("r0") },
 		"restart of the executor":      func(c *cluster) { c.nodes[2].lrm.restartCleanly(); c.killCRM(2, time.Second) },
 	}
-	for name, config := range configs {
-		for title, event := range events {
+	for name, config := range namedVariants(t, configs) {
+		for title, event := range namedVariants(t, events) {
 			t.Run(name+"/"+title, func(t *testing.T) {
 				text := withDependentGroup(withPromotable(fencedConfig(), config.meta))
 				text = strings.Replace(text, `<rsc_order id="after" first="r0" then="g"/>`, config.constraints, 1)

@@ -14,7 +14,8 @@ import (
 // record of the migration is lost. The record is lost because the executor on the source node restarts cleanly. No
 // node is fenced.
 func TestMigrationTargetIsProbedAfterSourceLosesHistory(t *testing.T) {
-	for _, target := range []string{"node2", "far"} {
+	parallel(t)
+	for _, target := range variants(t, []string{"node2", "far"}) {
 		t.Run(target, func(t *testing.T) {
 			c := clusterMidMigration(t, target)
 			c.abandonMigration(target)
@@ -29,6 +30,7 @@ func TestMigrationTargetIsProbedAfterSourceLosesHistory(t *testing.T) {
 // also the DC. Node3 stops r0 locally, and its controller dies before the target node has received the command to
 // stop r0.
 func TestMigrationTargetIsProbedAfterSourceControllerDies(t *testing.T) {
+	parallel(t)
 	c := clusterMidMigration(t, "node2")
 	c.dropMessage = func(_, _ *simNode, m *wire.Message) bool {
 		return m.Invoke != nil && m.Invoke.Action.OnNode == "node2"

@@ -51,7 +51,8 @@ func (c *cluster) allJoined() bool {
 // merged. If the CIB is replaced during the election, the DCs of both partitions send join offers. The losing DC
 // then receives the winning DC's offer too early, before it is ready to accept an offer.
 func TestAllNodesJoinAfterPartitionsMerge(t *testing.T) {
-	for seed := range uint64(40) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(40)) {
 		c := formedCluster(t, 500+seed, unfencedConfig())
 		c.split(map[int]int{int(seed % 3): 1})
 		c.runFor(1500 * time.Millisecond)
@@ -64,13 +65,14 @@ func TestAllNodesJoinAfterPartitionsMerge(t *testing.T) {
 
 // This test checks that a join is retried if any one of its four messages is lost.
 func TestJoinIsRetriedIfMessageIsLost(t *testing.T) {
+	parallel(t)
 	lost := map[string]func(*wire.Message) bool{
 		"offer":   func(m *wire.Message) bool { return m.Offer != nil && len(m.Offer.To) > 0 },
 		"request": func(m *wire.Message) bool { return m.JoinRequest != nil },
 		"ack":     func(m *wire.Message) bool { return m.JoinAck != nil },
 		"confirm": func(m *wire.Message) bool { return m.JoinConfirm != nil },
 	}
-	for what, match := range lost {
+	for what, match := range namedVariants(t, lost) {
 		t.Run(what, func(t *testing.T) {
 			c := formedCluster(t, 600, unfencedConfig())
 			i := 0
@@ -103,6 +105,7 @@ func TestJoinIsRetriedIfMessageIsLost(t *testing.T) {
 // This test checks that a member can restart its join. If a member finds that it has not joined, it must announce
 // itself to the DC, and the DC must reply with a new join offer.
 func TestUnjoinedMemberRequestsNewJoinOffer(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 601, unfencedConfig())
 	for _, n := range c.nodes {
 		if n.core.dc != nil {
@@ -118,6 +121,7 @@ func TestUnjoinedMemberRequestsNewJoinOffer(t *testing.T) {
 // This test checks that an election finishes even if one controller never votes and the other votes arrive very
 // late.
 func TestSilentMemberDoesNotBlockElection(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 602, unfencedConfig())
 	silent := (c.dc().i + 1) % 3
 	c.killCRM(silent, 100*time.Millisecond)
@@ -139,6 +143,7 @@ func TestSilentMemberDoesNotBlockElection(t *testing.T) {
 // This test checks that the DC stops waiting for a join if the joining node crashes. The unfinished join must not
 // delay the recovery of an unrelated resource.
 func TestDCAbandonsJoinOfCrashedMember(t *testing.T) {
+	parallel(t)
 	for what, match := range map[string]func(*wire.Message) bool{
 		"request": func(m *wire.Message) bool { return m.JoinRequest != nil },
 		"confirm": func(m *wire.Message) bool { return m.JoinConfirm != nil },

@@ -12,14 +12,15 @@ import (
 )
 
 func TestMigrationTargetIsProbedAfterSourceIsFenced(t *testing.T) {
-	for name, tc := range map[string]struct {
+	parallel(t)
+	for name, tc := range namedVariants(t, map[string]struct {
 		recordLost bool
 		sourceIsDC bool
 	}{
 		"pending record":   {},
 		"record is lost":   {recordLost: true},
 		"source is the DC": {sourceIsDC: true},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := formedCluster(t, 1, strings.Replace(fencedConfig(), `<operations><op id="r2m"`,
 				`<meta_attributes id="r2a"><nvpair id="r2a1" name="allow-migrate" value="true"/></meta_attributes>
@@ -70,7 +71,8 @@ func TestMigrationTargetIsProbedAfterSourceIsFenced(t *testing.T) {
 // migrating resource becomes active on the target, but the source crashes before it has recorded a result. Only a
 // probe can then find the resource.
 func TestMigrationTargetIsProbedAfterSourceIsLost(t *testing.T) {
-	for name, tc := range map[string]struct {
+	parallel(t)
+	for name, tc := range namedVariants(t, map[string]struct {
 		config     string
 		recordLost bool
 		sourceIsDC bool
@@ -80,7 +82,7 @@ func TestMigrationTargetIsProbedAfterSourceIsLost(t *testing.T) {
 		"no fencing or record":              {config: unfencedConfig(), recordLost: true},
 		"no fencing or record and a new DC": {config: unfencedConfig(), recordLost: true, sourceIsDC: true},
 		"no record and a new DC":            {config: fencedConfig(), recordLost: true, sourceIsDC: true},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := formedCluster(t, 1, strings.Replace(tc.config, `<operations><op id="r2m"`,
 				`<meta_attributes id="r2a"><nvpair id="r2a1" name="allow-migrate" value="true"/></meta_attributes>

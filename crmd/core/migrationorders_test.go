@@ -27,10 +27,11 @@ func putInStandby(c *cluster, n *simNode) {
 // the dependent clone needs the instance of the prerequisite clone on the same node. A prerequisite instance must
 // therefore not migrate away until the dependent instance on its node has stopped or has been demoted.
 func TestMigrationOfCloneInstanceWaitsForDependentInstance(t *testing.T) {
-	for _, test := range []struct{ ending, role, xml string }{
+	parallel(t)
+	for _, test := range variants(t, []struct{ ending, role, xml string }{
 		{"stop", "", cloneXML("apps", plainXML("clapp"), "interleave=true", "clone-max=2")},
 		{"demote", "+", cloneXML("apps", statefulXML("clapp"), "interleave=true", "promotable=true")},
-	} {
+	}) {
 		t.Run(test.ending, func(t *testing.T) {
 			withControl(t, "allow-migrate", func(t *testing.T, migrates bool) {
 				base := plainXML("clbase", fmt.Sprint("allow-migrate=", migrates))
@@ -64,7 +65,8 @@ func TestMigrationOfCloneInstanceWaitsForDependentInstance(t *testing.T) {
 // This test checks that the order "stop batch, then start vm" also applies if vm arrives by live migration instead
 // of being started. The resource vm must not become active on node2 before batch has stopped there.
 func TestMigrationHonorsStopThenStartOrder(t *testing.T) {
-	for _, symmetrical := range []string{"false", "true"} {
+	parallel(t)
+	for _, symmetrical := range variants(t, []string{"false", "true"}) {
 		t.Run("symmetrical="+symmetrical, func(t *testing.T) {
 			withControl(t, "allow-migrate", func(t *testing.T, migrates bool) {
 				l := layout{

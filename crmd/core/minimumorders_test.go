@@ -13,11 +13,11 @@ import (
 // resources. In the constraint, the clone "stores" comes first. The argument "then" names the resource that comes
 // second.
 func forEachOrderForm(t *testing.T, then, attributes string, test func(t *testing.T, order string, meta []string)) {
-	for _, form := range [][2]string{
+	for _, form := range variants(t, [][2]string{
 		{"set", `<rsc_order id="order" %s><resource_set id="both">
 <resource_ref id="stores"/><resource_ref id="%s"/></resource_set></rsc_order>`},
 		{"pair", `<rsc_order id="order" %s first="stores" then="%s"/>`},
-	} {
+	}) {
 		t.Run(form[0], func(t *testing.T) {
 			withControl(t, "clone-min", func(t *testing.T, hasMinimum bool) {
 				meta := []string{"interleave=true"}
@@ -39,6 +39,7 @@ func switchStandby(c *cluster, n *simNode, value string) {
 // This test checks that a virtual machine does not migrate to a node before the storage clone has started on that
 // node. The migration is triggered when the virtual machine's preferred node, node1, returns from standby.
 func TestMigrationWaitsForPrerequisiteWithCloneMin(t *testing.T) {
+	parallel(t)
 	forEachOrderForm(t, "vm", "", func(t *testing.T, order string, meta []string) {
 		l := layout{
 			resources: cloneXML("stores", plainXML("clstore"), meta...) + plainXML("vm", "allow-migrate=true"),
@@ -63,6 +64,7 @@ func TestMigrationWaitsForPrerequisiteWithCloneMin(t *testing.T) {
 // instance of the application clone needs the storage instance on its own node. The storage fails to start on
 // node1, so the application must not start on node1.
 func TestCloneMinPreservesInterleaving(t *testing.T) {
+	parallel(t)
 	forEachOrderForm(t, "apps", "", func(t *testing.T, order string, meta []string) {
 		l := layout{
 			resources:   cloneXML("stores", plainXML("clstore"), meta...) + cloneXML("apps", plainXML("clapp"), "interleave=true"),
@@ -85,6 +87,7 @@ func TestCloneMinPreservesInterleaving(t *testing.T) {
 // This test checks that stopping a prerequisite leaves the dependent resource running if the order is
 // asymmetrical. Such an order only delays the start of the dependent resource.
 func TestAsymmetricalOrderWithCloneMinDoesNotStopDependent(t *testing.T) {
+	parallel(t)
 	forEachOrderForm(t, "app", `symmetrical="false"`, func(t *testing.T, order string, meta []string) {
 		l := layout{
 			resources:   cloneXML("stores", plainXML("clstore"), meta...) + plainXML("app"),
@@ -104,6 +107,7 @@ func TestAsymmetricalOrderWithCloneMinDoesNotStopDependent(t *testing.T) {
 // This test checks that clone-min counts running instances, not promoted ones. A clone with clone-min=2 has three
 // running instances, of which one is promoted. A resource that is ordered after the promotion must start.
 func TestCloneMinCountsRunningInstancesNotPromotedOnes(t *testing.T) {
+	parallel(t)
 	withControl(t, "clone-min", func(t *testing.T, hasMinimum bool) {
 		meta := []string{"promotable=true"}
 		if hasMinimum {
@@ -128,6 +132,7 @@ func TestCloneMinCountsRunningInstancesNotPromotedOnes(t *testing.T) {
 // This test checks that an instance of an interleaved application clone restarts when the storage instance on the
 // same node fails.
 func TestDependentInstanceRestartsDespiteCloneMin(t *testing.T) {
+	parallel(t)
 	forEachOrderForm(t, "apps", "", func(t *testing.T, order string, meta []string) {
 		l := layout{
 			resources:   cloneXML("stores", plainXML("clstore"), meta...) + cloneXML("apps", plainXML("clapp"), "interleave=true"),

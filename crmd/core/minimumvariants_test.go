@@ -14,12 +14,13 @@ import (
 // usual direction. In the subtest "set", the colocation is a resource set that lists a third clone between the two
 // clones.
 func TestColocatedClonesStayInterleavedDespiteCloneMin(t *testing.T) {
-	for name, colocation := range map[string]string{
+	parallel(t)
+	for name, colocation := range namedVariants(t, map[string]string{
 		"reversed": `<rsc_colocation id="beside" rsc="stores" with-rsc="apps" score="INFINITY"/>`,
 		"set": `<rsc_colocation id="beside" score="INFINITY"><resource_set id="all">
 <resource_ref id="stores"/><resource_ref id="helpers"/><resource_ref id="apps"/></resource_set></rsc_colocation>`,
-	} {
-		for kind, minimum := range map[string]string{"control": "clone-min=0", "clone-min": "clone-min=2"} {
+	}) {
+		for kind, minimum := range namedVariants(t, map[string]string{"control": "clone-min=0", "clone-min": "clone-min=2"}) {
 			t.Run(name+"/"+kind, func(t *testing.T) {
 				l := layout{
 					resources: cloneXML("stores", plainXML("clstore"), "interleave=true", minimum) +
@@ -43,6 +44,7 @@ func TestColocatedClonesStayInterleavedDespiteCloneMin(t *testing.T) {
 // even if the prerequisites are a resource set with require-all=false. Such an order only delays the start of the
 // dependent resource.
 func TestAsymmetricalResourceSetDoesNotStopDependent(t *testing.T) {
+	parallel(t)
 	for kind, all := range map[string]string{"control": "true", "require-all=false": "false"} {
 		t.Run(kind, func(t *testing.T) {
 			l := layout{
@@ -66,6 +68,7 @@ func TestAsymmetricalResourceSetDoesNotStopDependent(t *testing.T) {
 // clone, then start the resource", and the clone has clone-min=2. Three instances of the clone run, and one is
 // promoted. Either the resource must start, or the scheduler must issue a warning.
 func TestOrderAfterPromotionWithCloneMinIsHonoredOrWarnedAbout(t *testing.T) {
+	parallel(t)
 	for kind, minimum := range map[string]string{"control": "clone-min=0", "clone-min": "clone-min=2"} {
 		t.Run(kind, func(t *testing.T) {
 			l := layout{

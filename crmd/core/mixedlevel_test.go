@@ -23,7 +23,8 @@ func powerAndDiskConfig(level string) string {
 }
 
 func TestRebootedNodeIgnoresTheLateResultOfATwoDeviceFencingLevel(t *testing.T) {
-	for _, level := range []string{"fence,port", "port,fence"} {
+	parallel(t)
+	for _, level := range variants(t, []string{"fence,port", "port,fence"}) {
 		c := newCluster(t, 2, 3, powerAndDiskConfig(level)).bootAndSettle()
 		c.fenceRuns = nil
 		c.nodes[0].handleEvent(step.Fence{Token: 7777, Node: "node3", Action: "reboot"})

@@ -88,7 +88,8 @@ func TestClusterSimulationsDetectMutants(t *testing.T) {
 		}
 		t.Run(m.name, func(t *testing.T) {
 			bin := testkit.Plant(t, ".", filepath.Join("..", "..", m.file), m.old, m.planted)
-			out, _ := exec.CommandContext(t.Context(), bin, "-test.skip=Mutants", "-test.failfast", "-test.timeout=5m").CombinedOutput()
+			out, _ := exec.CommandContext(t.Context(), bin, "-test.skip=Mutants", "-test.failfast", "-test.timeout=5m",
+				"-sim.seeds=60", "-replan.seeds=48").CombinedOutput()
 			found := complaint.FindSubmatch(out)
 			if found == nil {
 				t.Fatalf("no test caught the mutant: %.300s", out)

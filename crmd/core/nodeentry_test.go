@@ -26,6 +26,7 @@ func (c *cluster) loseNodeWithoutFencing() *simNode {
 }
 
 func TestLostNodeIsFencedDespiteDeletedNodeEntry(t *testing.T) {
+	parallel(t)
 	withControl(t, "the entry is deleted", func(t *testing.T, deletes bool) {
 		c := formedCluster(t, 1, fencedConfig())
 		n := c.loseNodeWithoutFencing()
@@ -51,6 +52,7 @@ func TestLostNodeIsFencedDespiteDeletedNodeEntry(t *testing.T) {
 // This test checks that an administrator can remove a lost node that has not been fenced. After the removal, the
 // cluster must not restore the node's entry in the nodes section.
 func TestLostNodeCanBeRemovedWithoutFencing(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 1, fencedConfig())
 	n := c.loseNodeWithoutFencing()
 	c.dc().handleEvent(step.RemoveNode{Token: 7777, Node: n.name})

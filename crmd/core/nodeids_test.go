@@ -28,15 +28,16 @@ func (c *cluster) restoreNodes(entries string) {
 }
 
 func TestRestoringABackupWithOtherNodeIDsCausesNoExtraFencing(t *testing.T) {
-	for _, entries := range []string{
+	parallel(t)
+	for _, entries := range variants(t, []string{
 		"1=node1 2=node2 3=node3",
 		"2=node1 3=node2 1=node3",
 		"7=node1 8=node2 9=node3",
 		"1=node1 2=node2 3=node3 7=node1 8=node2 9=node3",
 		"1=old1 2=old2 3=old3",
 		"2=node1",
-	} {
-		for _, lostFirst := range []bool{false, true} {
+	}) {
+		for _, lostFirst := range variants(t, []bool{false, true}) {
 			t.Run(fmt.Sprint(entries, "/lost first=", lostFirst), func(t *testing.T) {
 				c := formedCluster(t, 1, fencedConfig())
 				if !lostFirst {

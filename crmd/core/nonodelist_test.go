@@ -23,6 +23,7 @@ func withAndWithoutNodelist(t *testing.T, size int, config string, test func(c *
 }
 
 func TestLostNodeIsFencedWhilePeerRestarts(t *testing.T) {
+	parallel(t)
 	withAndWithoutNodelist(t, 2, fencedConfig(), func(c *cluster) {
 		c.twoNode = true
 		c.bootAndSettle().prefer(c.nodes[1])
@@ -35,6 +36,7 @@ func TestLostNodeIsFencedWhilePeerRestarts(t *testing.T) {
 }
 
 func TestJoinOfUnseenNodeCancelsDelayedFencing(t *testing.T) {
+	parallel(t)
 	config := strings.Replace(fencedConfig(), "<nodes/>", `<nodes><node id="3" uname="node3"/></nodes>`, 1)
 	config = strings.Replace(config, `<nvpair id="fi1"`, `<nvpair id="d" name="pcmk_delay_base" value="30s"/><nvpair id="fi1"`, 1)
 	withAndWithoutNodelist(t, 3, config, func(c *cluster) {
@@ -50,6 +52,7 @@ func TestJoinOfUnseenNodeCancelsDelayedFencing(t *testing.T) {
 }
 
 func TestFencedNodeDoesNotUnfenceItselfAfterARestart(t *testing.T) {
+	parallel(t)
 	config := withOption(strings.Replace(withStorageFencing(fencedConfig()), "fence_sim", "fence_disk", 1), "no-quorum-policy", "ignore")
 	withAndWithoutNodelist(t, 2, config, func(c *cluster) {
 		loser := c.bootAndSettle().nodes[1]

@@ -31,6 +31,7 @@ func onlyR0OnNode3(config string) string {
 }
 
 func TestShutdownWithoutDCLeavesUnmanagedServiceRunning(t *testing.T) {
+	parallel(t)
 	for name, cause := range map[string]func(c *cluster, n *simNode){
 		"shutdown":       (*cluster).shutDownWithoutDC,
 		"loss of quorum": func(c *cluster, n *simNode) { c.split(map[int]int{n.i: 1}) },
@@ -50,6 +51,7 @@ func TestShutdownWithoutDCLeavesUnmanagedServiceRunning(t *testing.T) {
 // The resource r0 is removed from the cluster, but its service keeps running on node3. The nodes then shut down
 // one at a time. Node3 is last, so it loses quorum while the service is still running.
 func TestServiceRemovedFromTheClusterCausesNoWatchdogReset(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, onlyR0OnNode3(watchdogConfig()))
 	c.releaseR0()
 	c.stopNodesInTurn()
@@ -73,6 +75,7 @@ func (c *cluster) stopNodesInTurn() {
 }
 
 func TestNodeWithoutDCDoesNotStopUnmanagedOrphan(t *testing.T) {
+	parallel(t)
 	for name, prepare := range map[string]func(c *cluster){
 		"maintenance mode":      func(c *cluster) { c.setClusterOption("maintenance-mode", "true") },
 		"node maintenance":      func(c *cluster) { c.beginNodeMaintenance(c.nodes[2]) },

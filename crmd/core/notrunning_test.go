@@ -23,7 +23,8 @@ func withUnusableR0(t *testing.T, config string, exitCode int) *cluster {
 // or "not installed". The scheduler considers the resource stopped after such a result, and the node's controller
 // must consider it stopped too.
 func TestNodeShutsDownCleanlyDespiteUnusableAgent(t *testing.T) {
-	for name, exitCode := range map[string]int{"invalid parameter": 2, "not installed": 5} {
+	parallel(t)
+	for name, exitCode := range namedVariants(t, map[string]int{"invalid parameter": 2, "not installed": 5}) {
 		t.Run(name+"/watchdog", func(t *testing.T) { withUnusableR0(t, watchdogConfig(), exitCode).stopNodesInTurn() })
 		t.Run(name+"/device", func(t *testing.T) { withUnusableR0(t, fencedConfig(), exitCode).stopNodesInTurn() })
 		t.Run(name+"/without a DC", func(t *testing.T) {
@@ -39,8 +40,9 @@ func TestNodeShutsDownCleanlyDespiteUnusableAgent(t *testing.T) {
 // This test checks that a node can shut down cleanly after a failed probe on that node has been cleared. An
 // administrator clears the failure by setting resource-discovery=never for the node and refreshing the resource.
 func TestNodeShutsDownCleanlyAfterCleanupOfFailedProbe(t *testing.T) {
-	for _, restart := range []string{"none", "controller"} {
-		for _, dc := range []string{"with a DC", "without a DC"} {
+	parallel(t)
+	for _, restart := range variants(t, []string{"none", "controller"}) {
+		for _, dc := range variants(t, []string{"with a DC", "without a DC"}) {
 			t.Run(restart+"/"+dc, func(t *testing.T) {
 				const unmanaged = `<meta_attributes id="mm"><nvpair id="mm1" name="is-managed" value="false"/></meta_attributes>`
 				config := strings.Replace(fencedConfig(), `<operations><op id="r0m"`, unmanaged+`<operations><op id="r0m"`, 1)
@@ -73,14 +75,15 @@ func TestNodeShutsDownCleanlyAfterCleanupOfFailedProbe(t *testing.T) {
 }
 
 func TestRemoteNodeIsNotFencedForAClearedProbeFailure(t *testing.T) {
-	for name, event := range map[string]func(c *cluster, far *simNode){
+	parallel(t)
+	for name, event := range namedVariants(t, map[string]func(c *cluster, far *simNode){
 		"restart of the daemon": func(_ *cluster, far *simNode) { announceShutdown(far) },
 		"disabled connection": func(c *cluster, _ *simNode) {
 			c.modify("resources", `<primitive id="far"><meta_attributes id="fm">
 <nvpair id="fm1" name="target-role" value="Stopped"/></meta_attributes></primitive>`)
 		},
 		"controller restart": func(c *cluster, far *simNode) { c.killCRM(c.holderOf(far), 100*time.Millisecond) },
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := withEditedRemotes(t)
 			c.modify("constraints", `<rsc_location id="l2" rsc="r2" node="node1" score="1000"/>`)

@@ -31,6 +31,7 @@ func (c *cluster) runWithoutFencing(d time.Duration) {
 }
 
 func TestNewDCWaitsForSlowStart(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 5, withFastMonitors(fencedConfig()))
 	c.slow["r1 start"] = 5 * time.Minute
 	c.crashResource("r1")
@@ -41,6 +42,7 @@ func TestNewDCWaitsForSlowStart(t *testing.T) {
 }
 
 func TestOperationTimeoutExcludesQueueTime(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 6, 3, fencedConfig()).withSlowStops(7, 150*time.Second).bootAndSettle()
 	c.setAttr("node3", "standby", "on")
 	c.runWithoutFencing(10 * time.Minute)
@@ -50,6 +52,7 @@ func TestOperationTimeoutExcludesQueueTime(t *testing.T) {
 }
 
 func TestCanceledStopDoesNotSatisfyOrderConstraint(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 1000, 3, "")
 	c.withServices()
 	c.config = preferNode(c.config, "node3", "dbs")
@@ -62,6 +65,7 @@ func TestCanceledStopDoesNotSatisfyOrderConstraint(t *testing.T) {
 }
 
 func TestFencedNodeHonorsStopOrderAfterRefresh(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 3, 3, "")
 	c.withServices()
 	c.config = withStorageFencing(c.config)
@@ -79,6 +83,7 @@ func TestFencedNodeHonorsStopOrderAfterRefresh(t *testing.T) {
 }
 
 func TestActionForUnreachableGuestIsRetriedWithBackoff(t *testing.T) {
+	parallel(t)
 	c, _ := formedWithRemotes(t, 1, "")
 	c.fenceOK = func(string) bool { return false }
 	c.killCRM(c.remote("inner").far.host.i, time.Hour)

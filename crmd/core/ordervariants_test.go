@@ -15,6 +15,7 @@ import (
 // least one of two storage paths on its own node, so it must not migrate to a node before one of the paths has
 // started there.
 func TestMigrationWaitsForOneMemberOfResourceSet(t *testing.T) {
+	parallel(t)
 	withControl(t, "allow-migrate", func(t *testing.T, migrates bool) {
 		l := layout{
 			resources: cloneXML("ones", plainXML("clone1")) + cloneXML("twos", plainXML("clone2")) +
@@ -45,12 +46,13 @@ func TestMigrationWaitsForOneMemberOfResourceSet(t *testing.T) {
 // This test checks that the order "stop batch, then start vm" blocks a live migration of vm if the stop of batch
 // fails.
 func TestFailedStopBlocksOrderedMigration(t *testing.T) {
+	parallel(t)
 	blocking := `<primitive id="batch" class="ocf" provider="pacemaker" type="Dummy"><operations>
 <op id="batch-stop" name="stop" interval="0" on-fail="block"/></operations></primitive>`
-	for name, batch := range map[string]string{
+	for name, batch := range namedVariants(t, map[string]string{
 		"primitive": blocking, "group": `<group id="jobs">` + blocking + `</group>`, "clone": cloneXML("jobs", blocking),
-	} {
-		for _, symmetrical := range []string{"false", "true"} {
+	}) {
+		for _, symmetrical := range variants(t, []string{"false", "true"}) {
 			t.Run(name+"/symmetrical="+symmetrical, func(t *testing.T) {
 				withControl(t, "allow-migrate", func(t *testing.T, migrates bool) {
 					top := "jobs"
@@ -87,6 +89,7 @@ func TestFailedStopBlocksOrderedMigration(t *testing.T) {
 // As long as the action is blocked, the cluster must also leave the resource's prerequisite
 // running, and must not start or promote the resource on another node.
 func TestBlockedStopOrDemotionNeverRuns(t *testing.T) {
+	parallel(t)
 	kinds := []struct{ name, xml, then, role, ending string }{
 		{"primitive", plainXML("b"), "b", "b", "stop"},
 		{"group", groupXML("g", "b", "b2"), "g", "b", "stop"},
@@ -106,9 +109,9 @@ func TestBlockedStopOrDemotionNeverRuns(t *testing.T) {
 			return cloneXML("bases", plainXML("clbase"), append(meta, "clone-min=2")...)
 		},
 	}
-	for _, k := range kinds {
-		for baseName, base := range bases {
-			for _, trigger := range []string{"disable", "standby", "failure", "power"} {
+	for _, k := range variants(t, kinds) {
+		for baseName, base := range namedVariants(t, bases) {
+			for _, trigger := range variants(t, []string{"disable", "standby", "failure", "power"}) {
 				if k.name == "promoted-stop" && baseName == "primitive" && trigger == "power" {
 					// Skip this combination, in which the order cannot be kept. The dependent instances are not allowed
 					// to stop, so they are still running when the lost prerequisite starts again.
@@ -159,9 +162,10 @@ func TestBlockedStopOrDemotionNeverRuns(t *testing.T) {
 // This test checks that the order "stop vm, then start batch" also applies if vm migrates instead of stopping. The
 // resource batch must not start on node1 until vm has left node1.
 func TestDependentWaitsUntilResourceHasMigratedAway(t *testing.T) {
+	parallel(t)
 	vm := func(migrates bool) string { return plainXML("vm", fmt.Sprint("allow-migrate=", migrates)) }
-	for _, symmetrical := range []string{"false", "true"} {
-		for _, top := range []string{"vm", "vms"} {
+	for _, symmetrical := range variants(t, []string{"false", "true"}) {
+		for _, top := range variants(t, []string{"vm", "vms"}) {
 			t.Run(top+"/symmetrical="+symmetrical, func(t *testing.T) {
 				withControl(t, "allow-migrate", func(t *testing.T, migrates bool) {
 					xml := vm(migrates)

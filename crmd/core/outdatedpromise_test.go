@@ -16,8 +16,9 @@ import (
 // still has the old value. Node3 must apply the new settings without being reset, and must run resources. It must not
 // keep rewriting its self-fencing attributes in the CIB.
 func TestReturningNodeAdoptsNewWatchdogSettings(t *testing.T) {
-	for _, absence := range []string{"stopped", "crashed", "controller", "stack"} {
-		for title, tc := range map[string]struct {
+	parallel(t)
+	for _, absence := range variants(t, []string{"stopped", "crashed", "controller", "stack"}) {
+		for title, tc := range namedVariants(t, map[string]struct {
 			value      string
 			noWatchdog bool
 			want       time.Duration
@@ -26,7 +27,7 @@ func TestReturningNodeAdoptsNewWatchdogSettings(t *testing.T) {
 			"shorter":   {"8s", false, 4 * time.Second},
 			"disabled":  {"0", false, 0},
 			"no device": {"0", true, 0},
-		} {
+		}) {
 			isAway := absence == "stopped" || absence == "crashed"
 			if tc.noWatchdog && !isAway {
 				continue

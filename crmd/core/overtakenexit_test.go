@@ -58,7 +58,8 @@ func (c *cluster) announceJoinThenExit(n *simNode, old messaging.MemberID) {
 // A controller dies before it has read the order to stop a resource, and is restarted at once. The DC must repeat the
 // stop. It must not wait for the lost order to time out and then fence the healthy node.
 func TestLostStopIsRepeatedWhenAControllerIsRestarted(t *testing.T) {
-	for _, joinsFirst := range []bool{false, true} {
+	parallel(t)
+	for _, joinsFirst := range variants(t, []bool{false, true}) {
 		t.Run(fmt.Sprintf("joinsFirst=%v", joinsFirst), func(t *testing.T) {
 			c := formedCluster(t, 30, fencedConfig())
 			var host *simNode

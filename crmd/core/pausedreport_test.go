@@ -16,6 +16,7 @@ import (
 // the fenced node stops its resources, rejoins, starts r0 and is then isolated. When the DC resumes, it sees only
 // that the fenced node has left the ring. The cluster must fence that node a second time.
 func TestDCFencesALostNodeAgainAfterResumingFromAPause(t *testing.T) {
+	parallel(t)
 	c, dc, witness, host := idleDCCluster(t)
 	c.slow["r0 stop"] = 3 * time.Second
 	dc.handleEvent(step.Fence{Token: 7777, Node: host.name, Action: "off"})

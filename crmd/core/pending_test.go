@@ -46,8 +46,9 @@ func (c *cluster) lastRecord(n *simNode, rsc, attribute string) string {
 }
 
 func TestNewDCDoesNotPromoteDuringDemotion(t *testing.T) {
+	parallel(t)
 	config := withPromotable(fencedConfig(), "")
-	for name, config := range map[string]string{"default": config, "record-pending=false": withoutPendingRecords(config)} {
+	for name, config := range namedVariants(t, map[string]string{"default": config, "record-pending=false": withoutPendingRecords(config)}) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 8, 3, config).bootAndSettle()
 			c.runFor(30 * time.Second)
@@ -72,6 +73,7 @@ func TestNewDCDoesNotPromoteDuringDemotion(t *testing.T) {
 }
 
 func TestPromotionWaitsForFencingDespiteInfinitePriority(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 8, 3, withPromotable(fencedConfig(), `<nvpair id="dbs-priority" name="priority" value="INFINITY"/>`))
 	c.bootAndSettle().runFor(30 * time.Second)
 	old := c.nodeRunning(promotedOf(cloned))
@@ -85,6 +87,7 @@ func TestPromotionWaitsForFencingDespiteInfinitePriority(t *testing.T) {
 }
 
 func TestParameterChangeIsAppliedDespiteAbortedTransition(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 8, 3, withPromotable(fencedConfig(), "")).bootAndSettle()
 	c.runFor(30 * time.Second)
 	n := c.nodeRunning(promotedOf(cloned))
@@ -103,6 +106,7 @@ func TestParameterChangeIsAppliedDespiteAbortedTransition(t *testing.T) {
 // reached the executor. The CIB must keep showing the start as pending, because a new DC has
 // no other way to learn of the start.
 func TestRecordOfPendingStartSurvivesExecutorRestart(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 5, withFastMonitors(fencedConfig()))
 	n := c.nodes[(c.dc().i+1)%3]
 	if n == c.nodeRunning("r1") {
@@ -135,7 +139,8 @@ func TestRecordOfPendingStartSurvivesExecutorRestart(t *testing.T) {
 }
 
 func TestUnavailableExecutorCausesNoResourceFailure(t *testing.T) {
-	for name, tc := range map[string]struct {
+	parallel(t)
+	for name, tc := range namedVariants(t, map[string]struct {
 		err  error
 		back func(c *cluster, n *simNode)
 	}{
@@ -144,8 +149,8 @@ func TestUnavailableExecutorCausesNoResourceFailure(t *testing.T) {
 		"reconnected": {lrmd.ErrClosed, func(_ *cluster, n *simNode) {
 			n.deliverLater("lrm", 0, step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
 		}},
-	} {
-		for _, action := range []string{"stop", "start", "monitor"} {
+	}) {
+		for _, action := range variants(t, []string{"stop", "start", "monitor"}) {
 			t.Run(name+" "+action, func(t *testing.T) {
 				c := formedCluster(t, 7, preferNode(withFastMonitors(fencedConfig()), "node3", "r0"))
 				n, refusals := c.nodes[2], 0
@@ -175,7 +180,8 @@ func TestUnavailableExecutorCausesNoResourceFailure(t *testing.T) {
 }
 
 func TestTimedOutProbeIsRetriedOnce(t *testing.T) {
-	for name, hangsAgain := range map[string]bool{"second probe answers": false, "second probe hangs": true} {
+	parallel(t)
+	for name, hangsAgain := range namedVariants(t, map[string]bool{"second probe answers": false, "second probe hangs": true}) {
 		t.Run(name, func(t *testing.T) {
 			c := formedCluster(t, 7, preferNode(fencedConfig(), "node3", "r0"))
 			n, probes := c.nodes[0], 0
@@ -197,6 +203,7 @@ func TestTimedOutProbeIsRetriedOnce(t *testing.T) {
 }
 
 func TestFencingReleasesShutdownLockWithoutDelay(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 1, withOption(preferNode(fencedConfig(), "node3", "r0"), "shutdown-lock", "true"))
 	c.requestShutdown(2)
 	c.runFor(5 * time.Second)
@@ -213,6 +220,7 @@ func TestFencingReleasesShutdownLockWithoutDelay(t *testing.T) {
 // controller rebuilds its operation history from the executor, and the executor keeps fewer records than the CIB
 // does.
 func TestMonitorFailureIsCountedAfterControllerRestart(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 9, preferNode(fencedConfig(), "node3", "r0"))
 	c.runFor(time.Minute)
 	n := c.nodes[2]

@@ -21,11 +21,12 @@ func withDependentGroup(config string) string {
 // scheduler runs again while the group is still stopping. If r0 started too early, a later scheduler run would
 // find r0 running, and would never restart the remaining members of the group.
 func TestDependentsRestartAfterLossOfPrerequisite(t *testing.T) {
+	parallel(t)
 	cases := map[string]struct{ fault, event func(*cluster) }{
 		"node is lost":   {func(c *cluster) { c.crash(2) }, func(c *cluster) { c.boot(2) }},
 		"resource fails": {func(c *cluster) { c.crashResource("r0") }, func(c *cluster) { c.startRefresh("r0") }},
 	}
-	for name, test := range cases {
+	for name, test := range namedVariants(t, cases) {
 		t.Run(name, func(t *testing.T) {
 			withControl(t, "the node rejoins or the failure is cleared", func(t *testing.T, interrupted bool) {
 				c := newCluster(t, 1, 3, withDependentGroup(fencedConfig())).bootAndSettle()

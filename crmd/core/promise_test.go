@@ -22,14 +22,15 @@ func restartDuringAbsenceOfPeer(t *testing.T, config string, change func(n *simN
 }
 
 func TestNewWatchdogSettingsWaitForTheAbsentPeer(t *testing.T) {
-	for title, tc := range map[string]struct {
+	parallel(t)
+	for title, tc := range namedVariants(t, map[string]struct {
 		option, value string
 		later         time.Duration
 	}{
 		"longer timeout":    {"stonith-watchdog-timeout", "120s", time.Minute},
 		"no watchdog":       {"stonith-watchdog-timeout", "0", 0},
 		"quorum is ignored": {"no-quorum-policy", "ignore", 0},
-	} {
+	}) {
 		t.Run(title, func(t *testing.T) {
 			c := restartDuringAbsenceOfPeer(t, watchdogConfig(), func(n *simNode) { n.changeOption(tc.option, tc.value) })
 			c.wantWatchdog("1", 5*time.Second, "")
@@ -44,7 +45,8 @@ func TestNewWatchdogSettingsWaitForTheAbsentPeer(t *testing.T) {
 }
 
 func TestNodeThatCannotSelfFenceStartsNothingWithoutItsPeer(t *testing.T) {
-	for title, tc := range map[string]struct {
+	parallel(t)
+	for title, tc := range namedVariants(t, map[string]struct {
 		config string
 		fail   func(n *simNode)
 	}{
@@ -55,7 +57,7 @@ func TestNodeThatCannotSelfFenceStartsNothingWithoutItsPeer(t *testing.T) {
 			n.c.restartStack(n.i)
 		}},
 		"SBD": {sbdPairConfig(), func(n *simNode) { n.sbd.watcher = "" }},
-	} {
+	}) {
 		t.Run(title, func(t *testing.T) {
 			c := restartDuringAbsenceOfPeer(t, tc.config, tc.fail)
 			if node := c.runningOn("r0"); node != "" {

@@ -17,7 +17,8 @@ import (
 // depends on the promoted instance. That clnet instance fails, so the cluster begins to stop the group. An
 // administrator cleans up the failure while the group is still stopping.
 func TestInstanceIsDemotedDespiteCleanupOfFailedPrerequisite(t *testing.T) {
-	for _, interleave := range []string{"interleave=true", "interleave=false"} {
+	parallel(t)
+	for _, interleave := range variants(t, []string{"interleave=true", "interleave=false"}) {
 		t.Run(interleave, func(t *testing.T) {
 			withControl(t, "cleanup", func(t *testing.T, cleanup bool) {
 				l := layout{
@@ -47,6 +48,7 @@ func TestInstanceIsDemotedDespiteCleanupOfFailedPrerequisite(t *testing.T) {
 // The promotion of cldb is ordered after "store", which can run only on node1, and a group depends on the promoted
 // role. Node1 loses power, and the scheduler runs again while the group is still stopping.
 func TestInstanceIsDemotedIfPrerequisiteCannotRestart(t *testing.T) {
+	parallel(t)
 	const onlyNode1 = `<rsc_location id="only" rsc="store"><rule id="rule" score="-INFINITY">
 <expression id="other" attribute="#uname" operation="ne" value="node1"/></rule></rsc_location>
 <rsc_location id="home" rsc="ms" role="Promoted" node="node2" score="1000"/>`
@@ -78,8 +80,9 @@ func TestInstanceIsDemotedIfPrerequisiteCannotRestart(t *testing.T) {
 // This test checks that an instance stays promoted as long as its prerequisite, a clone, runs on enough nodes to
 // satisfy the order constraint.
 func TestInstanceStaysPromotedWhilePrerequisiteRuns(t *testing.T) {
+	parallel(t)
 	const home = `<rsc_location id="home" rsc="ms" role="Promoted" node="node2" score="1000"/>`
-	for name, test := range map[string]struct {
+	for name, test := range namedVariants(t, map[string]struct {
 		meta   []string
 		change func(c *cluster)
 	}{
@@ -94,7 +97,7 @@ func TestInstanceStaysPromotedWhilePrerequisiteRuns(t *testing.T) {
 			c.runFor(time.Second)
 			c.modifyElement(`<primitive id="clnet" type="Other"/>`)
 		}},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			l := layout{
 				resources:   cloneXML("nets", plainXML("clnet"), test.meta...) + cloneXML("ms", statefulXML("cldb"), "promotable=true"),

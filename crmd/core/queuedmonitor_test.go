@@ -11,6 +11,7 @@ import (
 )
 
 func TestQueuedMonitorDoesNotCountAsFailed(t *testing.T) {
+	parallel(t)
 	const primitive = `<primitive id="%[1]s" class="ocf" provider="pacemaker" type="Dummy">
 <operations><op id="%[1]s-m" name="monitor" interval="10s" timeout="5min"/></operations></primitive>`
 	mounts := []string{"nfs1", "nfs2", "nfs3", "nfs4"} // enough to occupy all of the executor's monitor slots

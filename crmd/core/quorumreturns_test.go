@@ -9,6 +9,7 @@ import (
 )
 
 func TestSelfFencingIsCanceledWhenQuorumReturns(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 1, 3, withOption(fencedConfig(), "no-quorum-policy", "suicide")).bootAndSettle()
 	survivor := c.dc()
 	c.deadDevice = "fence"

@@ -18,11 +18,12 @@ import (
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 var (
 	simSeed  = flag.Uint64("sim.seed", 0, "run this seed alone, with its log")
-	simSeeds = flag.Int("sim.seeds", 60, "number of random clusters")
+	simSeeds = flag.Int("sim.seeds", tier.Pick(6, 240), "number of random clusters")
 	simFrom  = flag.Uint64("sim.from", 1000, "seed of the first random cluster")
 )
 
@@ -30,12 +31,14 @@ var (
 // and crash as it happens, and fails the test if a resource is active twice. Once the faults end, each cluster
 // must settle with all resources running.
 func TestRandomFaultsNeverMakeAResourceActiveTwice(t *testing.T) {
+	parallel(t)
 	forEachSeed(t, *simSeeds, randomCluster)
 }
 
 // This test injects random faults into clusters without fencing. It uses only the faults that such a cluster can
 // survive. At most one component at a time hangs or is separated by a partition, and stop actions always finish.
 func TestRandomFaultsAreSafeWithoutFencing(t *testing.T) {
+	parallel(t)
 	forEachSeed(t, *simSeeds/3, func(t *testing.T, seed uint64) {
 		c := newCluster(t, seed, 3+int(seed%3), unfencedConfig())
 		c.runRandomFaults(func(i int) {
@@ -72,7 +75,8 @@ func forEachSeed(t *testing.T, seeds int, test func(*testing.T, uint64)) {
 // This test checks that a given seed always produces the same simulation run. Otherwise a failure could not be
 // reproduced, and a recording of a real controller could not be replayed.
 func TestSimulationIsDeterministicForEachSeed(t *testing.T) {
-	for seed := range uint64(6) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(6)) {
 		var runs [2][]string
 		for i := range runs {
 			c := newRandomCluster(t, 3000+seed)

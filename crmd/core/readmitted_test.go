@@ -49,6 +49,7 @@ func (c *cluster) electWitness() {
 }
 
 func TestReadmittedNodeIsFencedAgainIfItIsLostAgain(t *testing.T) {
+	parallel(t)
 	c, _ := readmitUnderAnotherDC(t)
 	c.electWitness()
 	former := c.dc()
@@ -58,6 +59,7 @@ func TestReadmittedNodeIsFencedAgainIfItIsLostAgain(t *testing.T) {
 }
 
 func TestReadmittedNodeKeepsItsResourcesWhenTheDCChanges(t *testing.T) {
+	parallel(t)
 	c, witness := readmitUnderAnotherDC(t)
 	c.electWitness()
 	c.dc().shutDown()

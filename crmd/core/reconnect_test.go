@@ -10,13 +10,16 @@ import (
 
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
-// withControl runs a scenario twice, in two subtests. The first subtest is a baseline. The second subtest adds the
-// condition that is being tested, and is named after that condition.
+// withControl runs a scenario twice, in two subtests. The first subtest is a baseline, which only the full tier
+// runs. The second subtest adds the condition that is being tested, and is named after that condition.
 func withControl(t *testing.T, ingredient string, scenario func(t *testing.T, decisive bool)) {
 	t.Helper()
-	t.Run("control", func(t *testing.T) { scenario(t, false) })
+	if tier.IsFull() {
+		t.Run("control", func(t *testing.T) { scenario(t, false) })
+	}
 	t.Run(ingredient, func(t *testing.T) { scenario(t, true) })
 }
 
@@ -52,7 +55,8 @@ func (c *cluster) migrateGuest(rsc, action string) {
 }
 
 func TestGuestSurvivesUnrelatedChangeDuringLiveMigration(t *testing.T) {
-	for _, phase := range []string{"inner stop", "vm migrate_to", "vm migrate_from", "vm stop", "inner start"} {
+	parallel(t)
+	for _, phase := range variants(t, []string{"inner stop", "vm migrate_to", "vm migrate_from", "vm stop", "inner start"}) {
 		withControl(t, "a change during "+phase, func(t *testing.T, changes bool) {
 			c := withEditedRemotes(t, `<nvpair id="vm-n"`, vmMigrates)
 			rsc, action, _ := strings.Cut(phase, " ")
@@ -70,6 +74,7 @@ func TestGuestSurvivesUnrelatedChangeDuringLiveMigration(t *testing.T) {
 // This test checks that a healthy guest is not switched off when maintenance mode ends. During the maintenance,
 // the guest's remote daemon announces that it is shutting down, and an administrator then refreshes all resources.
 func TestGuestSurvivesRefreshAfterRemoteDaemonRestart(t *testing.T) {
+	parallel(t)
 	withControl(t, "a refresh", func(t *testing.T, refreshes bool) {
 		c := withEditedRemotes(t)
 		inner := c.remote("inner")

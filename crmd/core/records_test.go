@@ -18,7 +18,8 @@ func withOption(config, name, value string) string {
 }
 
 func TestShutdownLockPinsResourcesToNode(t *testing.T) {
-	for _, end := range []string{"return", "limit", "refresh"} {
+	parallel(t)
+	for _, end := range variants(t, []string{"return", "limit", "refresh"}) {
 		c := formedCluster(t, 5, withOption(withOption(fencedConfig(), "shutdown-lock", "true"), "shutdown-lock-limit", "2min"))
 		n := c.nodes[c.runningOn("r0")[4]-'1']
 		n.shutDown()
@@ -46,6 +47,7 @@ func TestShutdownLockPinsResourcesToNode(t *testing.T) {
 }
 
 func TestExpiredFailureLeavesNoRecord(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 6, strings.Replace(unfencedConfig(), "<operations>",
 		`<meta_attributes id="m"><nvpair id="m1" name="failure-timeout" value="30s"/></meta_attributes><operations>`, 1))
 	recorded := func() bool { return document.ByID(c.dc().root, "lrm_rsc_op", "r0_last_failure_0") != nil }
@@ -56,6 +58,7 @@ func TestExpiredFailureLeavesNoRecord(t *testing.T) {
 }
 
 func TestUnfencingIsRepeatedOnlyAfterParameterChange(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 7, 3, withStorageFencing(fencedConfig()))
 	for i := range c.nodes {
 		c.boot(i)
@@ -76,6 +79,7 @@ func TestUnfencingIsRepeatedOnlyAfterParameterChange(t *testing.T) {
 }
 
 func TestUnchangedExecutorSnapshotCausesNoSchedulerRun(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 8, unfencedConfig())
 	graphs := c.graphs
 	for _, n := range c.nodes {

@@ -74,8 +74,9 @@ func (c *cluster) churnConfiguration(every time.Duration) {
 // Whenever the scheduler considers fencing disabled, the controller must wait for an isolated node to stop its
 // resources.
 func TestFencingCanBeDisabledWithAnySpellingOfFalse(t *testing.T) {
-	for i, word := range []string{"False", "NO", "Off", "n", "0", "FALSE", "no", "oFF", "N", "false"} {
-		for seed := range uint64(3) {
+	parallel(t)
+	for i, word := range variants(t, []string{"False", "NO", "Off", "n", "0", "FALSE", "no", "oFF", "N", "false"}) {
+		for seed := range variantsBelow(t, uint64(3)) {
 			c := formedCluster(t, 100+10*uint64(i)+seed, fmt.Sprintf(head, word, ""))
 			c.split(map[int]int{int(seed % 3): 1})
 			c.runFor(3 * time.Second)
@@ -87,6 +88,7 @@ func TestFencingCanBeDisabledWithAnySpellingOfFalse(t *testing.T) {
 // This test checks that a failed resource is recovered promptly even if a node attribute changes faster than the
 // scheduler can run. A scheduler run takes 200 ms, and the attribute changes every 100 ms.
 func TestRecoveryProceedsWhileAttributesChange(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 40, withFastMonitors(unfencedConfig()))
 	c.schedulerDelay = 200 * time.Millisecond
 	c.churnAttribute(100 * time.Millisecond)
@@ -101,7 +103,8 @@ func TestRecoveryProceedsWhileAttributesChange(t *testing.T) {
 
 // This test checks that a start that takes minutes does not delay the recovery of unrelated resources.
 func TestSlowStartDoesNotDelayResourceRecovery(t *testing.T) {
-	for seed := range uint64(20) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(20)) {
 		c := formedCluster(t, 800+seed, withFastMonitors(unfencedConfig()))
 		c.slow["r1 start"] = 3 * time.Minute
 		on := c.runningOn("r1")
@@ -128,7 +131,8 @@ func TestSlowStartDoesNotDelayResourceRecovery(t *testing.T) {
 // This test checks that the cluster recovers the resources of a lost node without waiting for other resources to
 // finish starting.
 func TestSlowStartDoesNotDelayNodeRecovery(t *testing.T) {
-	for seed := range uint64(20) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(20)) {
 		c := formedCluster(t, 830+seed, withFastMonitors(unfencedConfig()))
 		c.slow["r1 start"] = 3 * time.Minute
 		c.crashResource("r1")
@@ -147,6 +151,7 @@ func TestSlowStartDoesNotDelayNodeRecovery(t *testing.T) {
 
 // This test checks that the recovery from one resource failure needs exactly one scheduler run.
 func TestOneFailureCausesOneSchedulerRun(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 860, withFastMonitors(unfencedConfig()))
 	c.runFor(5 * time.Second)
 	graphs := c.graphs
@@ -161,6 +166,7 @@ func TestOneFailureCausesOneSchedulerRun(t *testing.T) {
 // This test checks that a change to a node attribute triggers a scheduler run only if the configuration uses that
 // attribute. Monitoring agents write other attributes constantly.
 func TestUnusedAttributeDoesNotTriggerScheduler(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 865, withFastMonitors(unfencedConfig()))
 	graphs := c.graphs
 	c.setAttr("node1", "temperature", "31")
@@ -187,6 +193,7 @@ func TestUnusedAttributeDoesNotTriggerScheduler(t *testing.T) {
 // This test checks that the delay before each restart grows if a resource keeps failing right after it has
 // started.
 func TestRecoveryDelayGrowsWithEachRepeatedFailure(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 870, withFastMonitors(unfencedConfig()))
 	starts := c.check.starts
 	c.failingMonitors["r0"] = true
@@ -206,6 +213,7 @@ func TestRecoveryDelayGrowsWithEachRepeatedFailure(t *testing.T) {
 // Each refresh causes a probe that expects the resource to be stopped. The probe finds the resource running, and
 // that result must not count as a failure.
 func TestRepeatedRefreshesDoNotDelayMonitors(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 871, unfencedConfig())
 	for i := range 10 {
 		c.dc().handleEvent(step.Cleanup{Token: step.Token(7000 + i), Req: crmd.CleanupRequest{Resource: "r0"}})
@@ -220,6 +228,7 @@ func TestRepeatedRefreshesDoNotDelayMonitors(t *testing.T) {
 // This test checks that a monitor whose first run is delayed by hours blocks neither the recovery of a resource
 // nor the shutdown of a node.
 func TestDelayedMonitorBlocksNothing(t *testing.T) {
+	parallel(t)
 	config := strings.Replace(withFastMonitors(unfencedConfig()), `<op id="r1m" name="monitor" interval="1s"/>`,
 		`<op id="r1m" name="monitor" interval="24h" start-delay="3h"/>`, 1)
 	c := formedCluster(t, 880, config)
@@ -236,7 +245,8 @@ func TestDelayedMonitorBlocksNothing(t *testing.T) {
 // the monitor's record from the CIB. The deletion can happen before or after the node acknowledges the
 // cancellation, and must not abort the transition in either case.
 func TestCanceledMonitorDoesNotAbortTransition(t *testing.T) {
-	for seed := range uint64(30) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(30)) {
 		c := formedCluster(t, 1000+seed, unfencedConfig())
 		graphs := c.graphs
 		c.dc().write(0, func(o *simNode) (cib.Version, error) {
@@ -252,6 +262,7 @@ func TestCanceledMonitorDoesNotAbortTransition(t *testing.T) {
 
 // This test checks that a scheduler run times out if the scheduler never answers.
 func TestHungSchedulerRunTimesOut(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 890, withFastMonitors(unfencedConfig()))
 	c.schedulerDelay = 24 * time.Hour
 	c.crashResource("r0")
@@ -263,6 +274,7 @@ func TestHungSchedulerRunTimesOut(t *testing.T) {
 // This test checks that a continuous stream of configuration changes does not delay a recovery. Such a stream
 // occurs when a script loads a configuration in many small steps, or writes permanent attributes.
 func TestRecoveryProceedsWhileConfigurationChanges(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 45, withFastMonitors(unfencedConfig()))
 	c.schedulerDelay = 200 * time.Millisecond
 	c.churnConfiguration(100 * time.Millisecond)
@@ -275,6 +287,7 @@ func TestRecoveryProceedsWhileConfigurationChanges(t *testing.T) {
 }
 
 func TestOccasionalFailuresAreRecoveredWithoutBackoff(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 871, withFastMonitors(unfencedConfig()))
 	for range 10 {
 		c.runFor(2 * time.Second)

@@ -10,6 +10,7 @@ import (
 )
 
 func TestRedefinedResourceIsNotMonitoredWhileUnmanaged(t *testing.T) {
+	parallel(t)
 	state := func(value string) string {
 		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`
 	}

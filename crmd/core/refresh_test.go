@@ -15,6 +15,7 @@ import (
 // This test checks that a transition stops waiting for the result of a monitor if the monitor's resource is
 // refreshed. The executor cancels the monitor during a refresh.
 func TestRefreshDoesNotWaitForPendingMonitor(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 800, 3, unfencedConfig())
 	c.slow["r0 monitor"] = 2 * time.Second
 	for i := range c.nodes {
@@ -40,6 +41,7 @@ func TestRefreshDoesNotWaitForPendingMonitor(t *testing.T) {
 // this deletion causes. Soon afterward, the administrator adds r0 again and refreshes it, which deletes the
 // history a second time. The DC must not ignore the second deletion.
 func TestRecreatedResourceIsProbedAfterRefresh(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 810, unfencedConfig())
 	d := c.dc()
 	d.write(0, func(o *simNode) (cib.Version, error) {

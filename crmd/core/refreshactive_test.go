@@ -12,6 +12,7 @@ import (
 // The simulation's checker fails these tests if a resource is started on a second node.
 
 func TestRunningResourceIsFoundEvenIfProbesAreDisabled(t *testing.T) {
+	parallel(t)
 	settings := map[string]func(c *cluster){
 		"resource-discovery": func(c *cluster) {
 			c.modify("constraints", `<rsc_location id="prefer-r0" resource-discovery="never"/>`)
@@ -26,8 +27,8 @@ func TestRunningResourceIsFoundEvenIfProbesAreDisabled(t *testing.T) {
 			c.nodes[0].restartExecutorInOrder()
 		},
 	}
-	for setting, disable := range settings {
-		for event, erase := range events {
+	for setting, disable := range namedVariants(t, settings) {
+		for event, erase := range namedVariants(t, events) {
 			t.Run(setting+"/"+event, func(t *testing.T) {
 				c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 				disable(c)
@@ -48,6 +49,7 @@ func TestRunningResourceIsFoundEvenIfProbesAreDisabled(t *testing.T) {
 // This test checks that a refresh finds a resource that is active on a remote node, even with
 // resource-discovery=never.
 func TestRefreshFindsActiveResourceOnRemoteNode(t *testing.T) {
+	parallel(t)
 	c := withEditedRemotes(t)
 	c.setClusterOption("maintenance-mode", "true")
 	c.modify("constraints", `<rsc_location id="l0" score="-1000" resource-discovery="never"/>`)
@@ -65,6 +67,7 @@ func TestRefreshFindsActiveResourceOnRemoteNode(t *testing.T) {
 // node, so an administrator sets resource-discovery=never for that node and refreshes the resource. The resource
 // must not be probed on that node again.
 func TestDisablingResourceDiscoveryPreventsFurtherProbes(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.setClusterOption("maintenance-mode", "true")
 	c.failures["r0 monitor node2"] = 1
@@ -82,13 +85,14 @@ func TestDisablingResourceDiscoveryPreventsFurtherProbes(t *testing.T) {
 // refresh. An administrator changes a parameter or the agent of the running resource r0, and then refreshes r0.
 // The stop must use the old parameter and the old agent.
 func TestStopUsesOldDefinitionAfterRefresh(t *testing.T) {
+	parallel(t)
 	state := func(value string) string {
 		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`
 	}
-	for name, change := range map[string]string{
+	for name, change := range namedVariants(t, map[string]string{
 		"parameter": `<primitive id="r0">` + state("new") + `</primitive>`,
 		"agent":     `<primitive id="r0" type="Other"/>`,
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			config := strings.Replace(r0OnNode1(), `<operations><op id="r0m"`, state("old")+`<operations><op id="r0m"`, 1)
 			c := newCluster(t, 2, 3, config).bootAndSettle()

@@ -13,13 +13,14 @@ import (
 // during a demotion. After the erasure, the result of the demotion is the only entry in the history. The instance
 // is not probed again, so no probe records its parameters.
 func TestParameterChangeIsAppliedAfterHistoryLoss(t *testing.T) {
-	for name, erase := range map[string]func(c *cluster, n *simNode){
+	parallel(t)
+	for name, erase := range namedVariants(t, map[string]func(c *cluster, n *simNode){
 		"refresh": func(c *cluster, _ *simNode) { c.startRefresh(cloned) },
 		"clean restart of the executor": func(_ *cluster, n *simNode) {
 			n.lrm.restartCleanly()
 			n.lrm.restart() // delivers the snapshot
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c, former := withPromotedInstance(t)
 			c.slow["db demote"] = 5 * time.Second
@@ -49,17 +50,18 @@ func TestParameterChangeIsAppliedAfterHistoryLoss(t *testing.T) {
 // An unmanaged resource must not be restarted. An administrator might have restarted its
 // service by hand, so the cluster assumes that the service already uses the new parameters.
 func TestRefreshKeepsAPendingRestartUnlessTheResourceIsUnmanaged(t *testing.T) {
+	parallel(t)
 	state := func(value string) string {
 		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`
 	}
-	for name, tc := range map[string]struct {
+	for name, tc := range namedVariants(t, map[string]struct {
 		managed, value string
 		stops          int
 	}{
 		"managed":   {"true", "new", 1},
 		"unchanged": {"true", "old", 0},
 		"unmanaged": {"false", "new", 0},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			config := strings.Replace(fencedConfig(), `<operations><op id="r0m"`, state("old")+`<operations><op id="r0m"`, 1)
 			c := newCluster(t, 2, 3, preferNode(config, "node3", "r0")).bootAndSettle()

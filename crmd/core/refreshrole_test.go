@@ -13,6 +13,7 @@ import (
 // must not become the only record in the history. Such a record would keep the cluster from probing the instance again.
 // The record does not show the role, so the instance would count as unpromoted.
 func TestPromotedRoleSurvivesRefreshDuringAnOperation(t *testing.T) {
+	parallel(t)
 	setParameter := func(c *cluster, value string) {
 		c.modify("resources", `<clone id="dbs"><primitive id="db"><instance_attributes id="db-params">
 <nvpair id="db-fake" name="fake" value="`+value+`"/></instance_attributes></primitive></clone>`)
@@ -23,8 +24,8 @@ func TestPromotedRoleSurvivesRefreshDuringAnOperation(t *testing.T) {
 		},
 		"reload-agent": func(c *cluster, _ *simNode) { setParameter(c, "new") },
 	}
-	for action, cause := range causes {
-		for name, restarts := range map[string]bool{action: false, action + " and controller restart": true} {
+	for action, cause := range namedVariants(t, causes) {
+		for name, restarts := range namedVariants(t, map[string]bool{action: false, action + " and controller restart": true}) {
 			t.Run(name, func(t *testing.T) {
 				c := newCluster(t, 8, 3, withPromotable(fencedConfig(), `<nvpair id="dbs-notify" name="notify" value="true"/>`))
 				c.bootAndSettle().runFor(30 * time.Second)

@@ -10,6 +10,7 @@ import (
 )
 
 func TestNewDCWaitsForUnfinishedStartAfterRefresh(t *testing.T) {
+	parallel(t)
 	const start = `<op id="r0s" name="start" interval="0" timeout="10min"/>`
 	config := strings.Replace(preferNode(fencedConfig(), "node1", "r0"), `<op id="r0m"`, start+`<op id="r0m"`, 1)
 	c := newCluster(t, 2, 3, config).bootAndSettle()

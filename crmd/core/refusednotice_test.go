@@ -18,6 +18,7 @@ import (
 // member can lack quorum while the DC has quorum, for example if only the DC has the vote of a quorum device. The
 // DC then keeps planning to start resources on that member.
 func TestStatusExplainsWhyInquorateMemberStartsNothing(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 17, watchdogConfig())
 	c.runFor(5 * time.Second)
 	n := c.nodes[(c.dc().i+1)%3]

@@ -55,7 +55,8 @@ func (c *cluster) modify(section, xml string) {
 }
 
 func TestRemoteResourcesSurviveConnectionInterruption(t *testing.T) {
-	for name, fault := range map[string]func(c *cluster, far *simNode){
+	parallel(t)
+	for name, fault := range namedVariants(t, map[string]func(c *cluster, far *simNode){
 		"connection moves": func(c *cluster, far *simNode) {
 			was := far.far.holder
 			c.modify("constraints", `<rsc_location id="ban" rsc="far" node="`+was+`" score="-INFINITY"/>`)
@@ -68,7 +69,7 @@ func TestRemoteResourcesSurviveConnectionInterruption(t *testing.T) {
 		"its daemon dies":   func(_ *cluster, far *simNode) { far.lrm.restart() },
 		"network pauses":    func(c *cluster, far *simNode) { c.cutRemote(far, 8*time.Second) },
 		"all is refreshed":  func(c *cluster, _ *simNode) { c.dc().handleEvent(step.Cleanup{Token: 1 << 41}) },
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c, far := formedWithRemotes(t, 1, "")
 			from := len(c.log)
@@ -88,7 +89,8 @@ func TestRemoteResourcesSurviveConnectionInterruption(t *testing.T) {
 }
 
 func TestLostRemoteNodeReconnectsAfterOneFencing(t *testing.T) {
-	for _, params := range []string{"", reconnects} {
+	parallel(t)
+	for _, params := range variants(t, []string{"", reconnects}) {
 		c, far := formedWithRemotes(t, 2, params)
 		c.cutRemote(far, time.Hour)
 		c.waitFor("r0 elsewhere", 14500*time.Millisecond, func() bool { return !far.up && c.allRunning() })
@@ -105,6 +107,7 @@ func TestLostRemoteNodeReconnectsAfterOneFencing(t *testing.T) {
 }
 
 func TestRemoteNodeIsDrainedBeforeShutdown(t *testing.T) {
+	parallel(t)
 	c, far := formedWithRemotes(t, 3, "")
 	far.far.leaves = true
 	c.waitFor("drain", 2*time.Second, func() bool { return !far.up && c.allRunning() })
@@ -121,6 +124,7 @@ func TestRemoteNodeIsDrainedBeforeShutdown(t *testing.T) {
 }
 
 func TestGuestNodeIsRecoveredByRestartingContainer(t *testing.T) {
+	parallel(t)
 	c, _ := formedWithRemotes(t, 4, "")
 	inner := c.remote("inner")
 	c.cutRemote(inner, time.Hour)
@@ -141,6 +145,7 @@ func TestGuestNodeIsRecoveredByRestartingContainer(t *testing.T) {
 }
 
 func TestRandomFaultsAreSafeWithRemoteNodes(t *testing.T) {
+	parallel(t)
 	forEachSeed(t, *simSeeds/4, func(t *testing.T, seed uint64) {
 		c := newRandomCluster(t, seed)
 		c.config = fencedConfig() // Use power fencing, because storage fencing would leave a host's guests running.

@@ -22,6 +22,7 @@ func (c *cluster) setRemoteNodeAttr(name, value string) {
 // This test checks that a request to remove an idle remote node does not get that node fenced. The cluster is
 // allowed to refuse the request while the node's connection resource is still configured.
 func TestRemovalOfIdleRemoteNodeCausesNoFencing(t *testing.T) {
+	parallel(t)
 	withControl(t, "the disabled connection is still configured", func(t *testing.T, configured bool) {
 		c := withEditedRemotes(t)
 		c.setMeta("far", "target-role", "Stopped")
@@ -35,6 +36,7 @@ func TestRemovalOfIdleRemoteNodeCausesNoFencing(t *testing.T) {
 }
 
 func TestNewRemoteNodeIsNotFencedBeforeFirstConnection(t *testing.T) {
+	parallel(t)
 	withControl(t, "it is put in standby", func(t *testing.T, standby bool) {
 		c := formedCluster(t, 1, fencedConfig())
 		c.addRemote("far", "")
@@ -51,6 +53,7 @@ func TestNewRemoteNodeIsNotFencedBeforeFirstConnection(t *testing.T) {
 }
 
 func TestNodeInMaintenanceShutsDownCleanlyWhileHostingARemoteConnection(t *testing.T) {
+	parallel(t)
 	withControl(t, "the connection has failed", func(t *testing.T, failed bool) {
 		c := withEditedRemotes(t)
 		holder := c.nodes[c.holderOf(c.remote("far"))]
@@ -67,6 +70,7 @@ func TestNodeInMaintenanceShutsDownCleanlyWhileHostingARemoteConnection(t *testi
 }
 
 func TestRemoteNodeInMaintenanceIsNotFencedForAFailedStart(t *testing.T) {
+	parallel(t)
 	withControl(t, "a start fails as the maintenance begins", func(t *testing.T, fails bool) {
 		c := withEditedRemotes(t)
 		far := c.remote("far")

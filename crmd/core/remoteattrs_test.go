@@ -24,7 +24,8 @@ func (c *cluster) needsAttr() {
 }
 
 func TestRemoteNodeWithActiveResourcesKeepsAttributes(t *testing.T) {
-	for name, event := range map[string]func(c *cluster){
+	parallel(t)
+	for name, event := range namedVariants(t, map[string]func(c *cluster){
 		"the guest migrates live": func(c *cluster) { c.migrateGuest("vm", "migrate_to") },
 		"the daemons restart in maintenance": func(c *cluster) {
 			c.setClusterOption("maintenance-mode", "true")
@@ -40,7 +41,7 @@ func TestRemoteNodeWithActiveResourcesKeepsAttributes(t *testing.T) {
 			c.runFor(200 * time.Millisecond)
 			c.crash(c.holderOf(c.remote("far")))
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := withEditedRemotes(t, `<nvpair id="vm-n"`, vmMigrates, `<rsc_location id="l0"`,
 				`<rsc_colocation id="apart" rsc="far" with-rsc="vm" score="-1"/><rsc_location id="l0"`)
@@ -55,7 +56,8 @@ func TestRemoteNodeWithActiveResourcesKeepsAttributes(t *testing.T) {
 }
 
 func TestRemoteNodeLosesAttributesAfterReboot(t *testing.T) {
-	for _, name := range []string{"far", "inner"} {
+	parallel(t)
+	for _, name := range variants(t, []string{"far", "inner"}) {
 		t.Run(name, func(t *testing.T) {
 			c := withEditedRemotes(t)
 			r := c.remote(name)
@@ -78,6 +80,7 @@ func TestRemoteNodeLosesAttributesAfterReboot(t *testing.T) {
 // r0. The connection resource is unmanaged, and the cluster node that hosts the connection crashes. The
 // simulation's checker fails the test if r0 then starts on a second node.
 func TestCrashOfConnectionHostCausesNoDuplicateStart(t *testing.T) {
+	parallel(t)
 	c := withEditedRemotes(t)
 	c.setMeta("far", "is-managed", "false")
 	c.runFor(5 * time.Second)

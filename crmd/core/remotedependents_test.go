@@ -67,7 +67,8 @@ func withDependentOf(t *testing.T, rsc string) *cluster {
 // This test checks that r2 keeps running when the node of its prerequisite is disconnected. The prerequisite runs
 // on a remote or guest node that is unmanaged at the time.
 func TestDependentResourceSurvivesDisconnectionOfRemoteNode(t *testing.T) {
-	for _, u := range upkeeps {
+	parallel(t)
+	for _, u := range variants(t, upkeeps) {
 		t.Run(u.String(), func(t *testing.T) {
 			c := withDependentOf(t, map[string]string{"far": "r0", "inner": "r1"}[u.node])
 			stops := c.countLogged("stopped r2")
@@ -82,6 +83,7 @@ func TestDependentResourceSurvivesDisconnectionOfRemoteNode(t *testing.T) {
 // runs on a remote node whose connection resource is unmanaged. Once the remote node is connected again, r2 must
 // start.
 func TestDependentResourceStartsOnlyAfterRemoteNodeReconnects(t *testing.T) {
+	parallel(t)
 	c := withDependentOf(t, "r0")
 	upkeep{"far", "maintenance", "daemon stops"}.run(c)
 	c.nodes[2].lrm.end("r2")
@@ -93,6 +95,7 @@ func TestDependentResourceStartsOnlyAfterRemoteNodeReconnects(t *testing.T) {
 }
 
 func TestDependentStopsAfterLossOfUnmanagedGuest(t *testing.T) {
+	parallel(t)
 	c := withDependentOf(t, "r1")
 	stops := c.countLogged("stopped r2")
 	if (upkeep{"inner", "is-managed", "holder dies"}).run(c); c.countLogged("stopped r2") == stops {
@@ -102,7 +105,8 @@ func TestDependentStopsAfterLossOfUnmanagedGuest(t *testing.T) {
 
 // The simulation's checker fails this test if a resource starts a second time.
 func TestUnmanagedRemoteNodeKeepsResourcesIfFencingIsDisabled(t *testing.T) {
-	for _, u := range upkeeps {
+	parallel(t)
+	for _, u := range variants(t, upkeeps) {
 		if u.node == "inner" && u.event == "holder stops" {
 			// Skip this case. Without fencing, the cluster assumes that a guest has stopped when the guest's host
 			// leaves.

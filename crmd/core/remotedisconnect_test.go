@@ -50,14 +50,15 @@ func (c *cluster) checkNothingFailedOn(r *simNode) {
 
 // The simulation's checker fails this test if db is promoted on two nodes.
 func TestRemoteConnectionStopsOnlyAfterDemotionFinishes(t *testing.T) {
-	for name, change := range map[string]func(c *cluster){
+	parallel(t)
+	for name, change := range namedVariants(t, map[string]func(c *cluster){
 		"restart": func(c *cluster) {
 			c.modify("resources", `<primitive id="far"><instance_attributes id="far-p"><nvpair id="far-s" value="new"/></instance_attributes></primitive>`)
 		},
 		"move without migration": func(c *cluster) {
 			c.modify("constraints", `<rsc_location id="ban" rsc="far" node="`+c.remote("far").far.holder+`" score="-INFINITY"/>`)
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := withPromotedOnRemote(t, "far")
 			c.setMeta("far", "allow-migrate", "false")
@@ -76,6 +77,7 @@ func TestRemoteConnectionStopsOnlyAfterDemotionFinishes(t *testing.T) {
 
 // The simulation's checker fails this test if db is promoted elsewhere before it has stopped on the remote node.
 func TestFailedDemotionOnDisconnectedNodeBlocksPromotions(t *testing.T) {
+	parallel(t)
 	inMaintenance := func(disconnect func(c *cluster, r *simNode)) func(c *cluster, r *simNode) {
 		return func(c *cluster, r *simNode) {
 			c.setClusterOption("maintenance-mode", "true")
@@ -85,7 +87,7 @@ func TestFailedDemotionOnDisconnectedNodeBlocksPromotions(t *testing.T) {
 			c.setClusterOption("maintenance-mode", "false")
 		}
 	}
-	for name, event := range map[string]func(c *cluster, r *simNode){
+	for name, event := range namedVariants(t, map[string]func(c *cluster, r *simNode){
 		"its daemon restarts": inMaintenance((*cluster).restartRemoteDaemon),
 		"the network fails":   inMaintenance(func(c *cluster, r *simNode) { c.cutRemote(r, 50*time.Second) }),
 		"its holder dies": func(c *cluster, r *simNode) {
@@ -95,8 +97,8 @@ func TestFailedDemotionOnDisconnectedNodeBlocksPromotions(t *testing.T) {
 			c.waitFor("fencing", time.Minute, func() bool { return len(c.fenced) > 0 })
 			c.setAttr(c.dc().name, "unrelated", "1")
 		},
-	} {
-		for _, node := range []string{"far", "inner"} {
+	}) {
+		for _, node := range variants(t, []string{"far", "inner"}) {
 			t.Run(node+" when "+name, func(t *testing.T) {
 				c := withPromotedOnRemote(t, node)
 				c.slow["db demote"], c.failures["db demote "+node] = 6*time.Second, 1
@@ -114,7 +116,8 @@ func TestFailedDemotionOnDisconnectedNodeBlocksPromotions(t *testing.T) {
 
 // The simulation's checker fails this test if r2 starts before r0 has started successfully.
 func TestFailedStartOnDisconnectedNodeBlocksDependents(t *testing.T) {
-	for node, rsc := range map[string]string{"far": "r0", "inner": "r1"} {
+	parallel(t)
+	for node, rsc := range namedVariants(t, map[string]string{"far": "r0", "inner": "r1"}) {
 		t.Run(node, func(t *testing.T) {
 			c := withEditedRemotes(t, "<constraints>", `<constraints><rsc_order id="ord" first="`+rsc+`" then="r2"/>
 <rsc_location id="l2" rsc="r2" node="node3" score="INFINITY"/>`)
@@ -139,12 +142,13 @@ func TestFailedStartOnDisconnectedNodeBlocksDependents(t *testing.T) {
 // begins while an operation is running on a remote or guest node, and that node's daemon then restarts. Afterward,
 // no resource on the node may count as failed.
 func TestRemoteDaemonCanRestartDuringMaintenance(t *testing.T) {
-	for action, begin := range map[string]func(c *cluster, rsc string){
+	parallel(t)
+	for action, begin := range namedVariants(t, map[string]func(c *cluster, rsc string){
 		"stop":    func(c *cluster, rsc string) { c.setMeta(rsc, "target-role", "Stopped") },
 		"demote":  func(c *cluster, _ string) { c.movePromotedRoleAway() },
 		"monitor": func(c *cluster, rsc string) { c.cleanUp(crmd.CleanupRequest{Resource: rsc}) },
-	} {
-		for node, rsc := range map[string]string{"far": "r0", "inner": "r1"} {
+	}) {
+		for node, rsc := range namedVariants(t, map[string]string{"far": "r0", "inner": "r1"}) {
 			t.Run(action+" on "+node, func(t *testing.T) {
 				c := withPromotedOnRemote(t, node)
 				c.slow[rsc+" "+action], c.slow["db demote"] = 6*time.Second, 6*time.Second
@@ -163,7 +167,8 @@ func TestRemoteDaemonCanRestartDuringMaintenance(t *testing.T) {
 }
 
 func TestRemoteNodeInMaintenanceSurvivesOutageDuringProbe(t *testing.T) {
-	for node, rsc := range map[string]string{"far": "r0", "inner": "r1"} {
+	parallel(t)
+	for node, rsc := range namedVariants(t, map[string]string{"far": "r0", "inner": "r1"}) {
 		t.Run(node, func(t *testing.T) {
 			c := withEditedRemotes(t)
 			c.setClusterOption("maintenance-mode", "true")
@@ -188,7 +193,8 @@ func TestRemoteNodeInMaintenanceSurvivesOutageDuringProbe(t *testing.T) {
 // must fence the node otherwise. The simulation's checker fails the test if r0 starts elsewhere while it is active
 // on the remote node.
 func TestRemoteNodeIsRecoveredAfterAnOperationResultIsLost(t *testing.T) {
-	for action, roles := range map[string][2]string{"start": {"Stopped", "Started"}, "stop": {"Started", "Stopped"}} {
+	parallel(t)
+	for action, roles := range namedVariants(t, map[string][2]string{"start": {"Stopped", "Started"}, "stop": {"Started", "Stopped"}}) {
 		t.Run(action, func(t *testing.T) {
 			withControl(t, "the outage ends", func(t *testing.T, ends bool) {
 				c := withEditedRemotes(t)

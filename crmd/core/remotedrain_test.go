@@ -11,8 +11,9 @@ import (
 )
 
 func TestResourceDoesNotReturnToDisconnectingRemoteNode(t *testing.T) {
-	for name, rsc := range map[string]string{"far": "r0", "inner": "r1"} {
-		for _, takes := range []time.Duration{time.Millisecond, time.Second} {
+	parallel(t)
+	for name, rsc := range namedVariants(t, map[string]string{"far": "r0", "inner": "r1"}) {
+		for _, takes := range variants(t, []time.Duration{time.Millisecond, time.Second}) {
 			t.Run(name+" "+takes.String(), func(t *testing.T) {
 				c := withEditedRemotes(t)
 				r := c.remote(name)
@@ -36,6 +37,7 @@ func TestResourceDoesNotReturnToDisconnectingRemoteNode(t *testing.T) {
 }
 
 func TestRemoteNodeReconnectsAfterRepeatedDrains(t *testing.T) {
+	parallel(t)
 	c := withEditedRemotes(t)
 	r := c.remote("far")
 	for i := range 8 {

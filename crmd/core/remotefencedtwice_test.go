@@ -14,13 +14,14 @@ import (
 // fencing of the remote node is pending, an administrator puts the cluster node that hosts the connection in
 // standby.
 func TestRemoteNodeIsFencedOnceIfConnectionMoves(t *testing.T) {
-	for title, cause := range map[string]func(*cluster){
+	parallel(t)
+	for title, cause := range namedVariants(t, map[string]func(*cluster){
 		"operator": func(c *cluster) { c.dc().handleEvent(step.Fence{Token: 1 << 41, Node: "far", Action: "reboot"}) },
 		"failed stop": func(c *cluster) {
 			c.failures["r0 stop far"] = 1
 			c.modify("constraints", `<rsc_location id="ban" rsc="r0" node="far" score="-INFINITY"/>`)
 		},
-	} {
+	}) {
 		withControl(t, title, func(t *testing.T, standby bool) {
 			c := withEditedRemotes(t)
 			c.reboots = true

@@ -40,6 +40,7 @@ func (c *cluster) setMeta(rsc, name, value string) {
 // The simulation's checker fails this test if r1 starts elsewhere while it is still active in
 // the guest.
 func TestCleanupOfContainerDoesNotMarkGuestAsFenced(t *testing.T) {
+	parallel(t)
 	// Give r1 a weak preference for node3, and give the container "vm" a weak preference for node1. Stickiness
 	// outweighs both preferences, so r1 stays in the guest and "vm" stays on node2. The resource r2 is ordered
 	// after "vm", and takes 15 s to stop.
@@ -54,7 +55,7 @@ func TestCleanupOfContainerDoesNotMarkGuestAsFenced(t *testing.T) {
 		c.slow["r2 stop"] = 15 * time.Second
 		return c, c.remote("inner")
 	}
-	for name, cleans := range map[string]bool{"control without cleanup": false, "cleanup after a failed monitor": true} {
+	for name, cleans := range namedVariants(t, map[string]bool{"control without cleanup": false, "cleanup after a failed monitor": true}) {
 		t.Run(name, func(t *testing.T) {
 			c, _ := prepare(t)
 			c.failingMonitors["vm"] = true
@@ -86,8 +87,9 @@ func TestCleanupOfContainerDoesNotMarkGuestAsFenced(t *testing.T) {
 }
 
 func TestRemoteNodeWithActiveResourcesIsNotUnfenced(t *testing.T) {
+	parallel(t)
 	fence := func(c *cluster) { c.dc().handleEvent(step.Fence{Token: 1 << 41, Node: "far", Action: "off"}) }
-	for name, cause := range map[string]func(c *cluster){
+	for name, cause := range namedVariants(t, map[string]func(c *cluster){
 		"operator fences it": fence,
 		"a stop fails there": func(c *cluster) {
 			c.failures["r0 stop far"] = 1
@@ -98,7 +100,7 @@ func TestRemoteNodeWithActiveResourcesIsNotUnfenced(t *testing.T) {
 			c.runFor(30 * time.Second)
 			c.loseStatusSection()
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			// The fence device imitates a network switch. Any node can close or reopen the target's port.
 			c := withEditedRemotes(t, "node5 far", "node5 far inner", `type="fence_sim">`,
@@ -129,14 +131,15 @@ func TestRemoteNodeWithActiveResourcesIsNotUnfenced(t *testing.T) {
 }
 
 func TestUnreachableGuestIsStoppedAfterLossOfStatusSection(t *testing.T) {
-	for name, prepare := range map[string]func(c *cluster){
+	parallel(t)
+	for name, prepare := range namedVariants(t, map[string]func(c *cluster){
 		"the guest is unreachable": func(c *cluster) { c.cutRemote(c.remote("inner"), time.Hour) },
 		"its container is to stop": func(c *cluster) {
 			c.cutRemote(c.remote("inner"), time.Hour)
 			c.setMeta("vm", "target-role", "Stopped")
 		},
-	} {
-		for _, lostAfter := range []time.Duration{0, 35 * time.Second, 45 * time.Second} {
+	}) {
+		for _, lostAfter := range variants(t, []time.Duration{0, 35 * time.Second, 45 * time.Second}) {
 			t.Run(name+" for "+lostAfter.String(), func(t *testing.T) {
 				c := withEditedRemotes(t)
 				c.slow["vm stop"] = 18 * time.Second
@@ -153,6 +156,7 @@ func TestUnreachableGuestIsStoppedAfterLossOfStatusSection(t *testing.T) {
 }
 
 func TestBlockedGuestDoesNotAffectOtherRemoteNodes(t *testing.T) {
+	parallel(t)
 	check := func(c *cluster) {
 		if c.runFor(10 * time.Minute); c.runningOn("r0") == "" {
 			c.fatalf("the healthy r0 was stopped on far and runs nowhere; the fence device runs on %d nodes", c.running("fence"))
@@ -182,7 +186,8 @@ func (c *cluster) running(rsc string) (count int) {
 }
 
 func TestGuestSurvivesDaemonRestartDuringMaintenance(t *testing.T) {
-	for _, name := range []string{"far", "inner"} {
+	parallel(t)
+	for _, name := range variants(t, []string{"far", "inner"}) {
 		t.Run(name, func(t *testing.T) {
 			c := withEditedRemotes(t)
 			r := c.remote(name)
@@ -202,14 +207,15 @@ func TestGuestSurvivesDaemonRestartDuringMaintenance(t *testing.T) {
 }
 
 func TestUnreachableGuestIsStoppedAfterMaintenance(t *testing.T) {
-	for name, obstacle := range map[string]func(c *cluster){
+	parallel(t)
+	for name, obstacle := range namedVariants(t, map[string]func(c *cluster){
 		"it is unreachable":        func(c *cluster) { c.cutRemote(c.remote("inner"), time.Hour) },
 		"its container is to stop": func(c *cluster) { c.setMeta("vm", "target-role", "Stopped") },
 		"its container is to move": func(c *cluster) {
 			host := c.remote("inner").far.host.name
 			c.modify("constraints", `<rsc_location id="ban" rsc="vm" node="`+host+`" score="-INFINITY"/>`)
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := withEditedRemotes(t)
 			inner := c.remote("inner")

@@ -11,9 +11,10 @@ import (
 )
 
 func TestUnreachableRemoteNodeIsFencedAfterHistoryLoss(t *testing.T) {
-	for seed := range uint64(3) {
-		for _, params := range []string{"", reconnects} {
-			for _, lostAfter := range []time.Duration{0, 15 * time.Second, time.Minute} {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(3)) {
+		for _, params := range variants(t, []string{"", reconnects}) {
+			for _, lostAfter := range variants(t, []time.Duration{0, 15 * time.Second, time.Minute}) {
 				c, far := formedWithRemotes(t, seed, params)
 				works := false
 				c.fenceOK = func(string) bool { return works }

@@ -25,8 +25,9 @@ func (c *cluster) checkRemoteWasLeftAlone() {
 }
 
 func TestRemoteNodeSurvivesHostCrashWhileConnectionMigrates(t *testing.T) {
-	for _, action := range []string{"migrate_to", "migrate_from"} {
-		for _, lost := range []string{"source", "target"} {
+	parallel(t)
+	for _, action := range variants(t, []string{"migrate_to", "migrate_from"}) {
+		for _, lost := range variants(t, []string{"source", "target"}) {
 			t.Run(lost+" during "+action, func(t *testing.T) {
 				c := withEditedRemotes(t)
 				source := c.holderOf(c.remote("far"))
@@ -45,6 +46,7 @@ func TestRemoteNodeSurvivesHostCrashWhileConnectionMigrates(t *testing.T) {
 // A remote node must not be fenced if its daemon stops cleanly, even while the cluster node that hosts its connection
 // is in maintenance.
 func TestCleanStopOfRemoteDaemonCausesNoFencing(t *testing.T) {
+	parallel(t)
 	withControl(t, "the holder is in maintenance", func(t *testing.T, maintained bool) {
 		c := withEditedRemotes(t)
 		far := c.remote("far")
@@ -98,7 +100,8 @@ func (c *cluster) replaceRemote() {
 
 // The simulation's checker fails this test if r0 starts while it still runs on the former machine.
 func TestResourcesStopBeforeAddressOfRemoteNodeChanges(t *testing.T) {
-	for _, name := range []string{"same machine", "another machine", "another machine and holder"} {
+	parallel(t)
+	for _, name := range variants(t, []string{"same machine", "another machine", "another machine and holder"}) {
 		t.Run(name, func(t *testing.T) {
 			c := withAddressedRemote(t)
 			former := c.remote("far")
@@ -123,6 +126,7 @@ func TestResourcesStopBeforeAddressOfRemoteNodeChanges(t *testing.T) {
 // This test checks that the resources on a remote node keep running if the remote connection restarts without a
 // change of address.
 func TestResourcesSurviveReconnectionToSameAddress(t *testing.T) {
+	parallel(t)
 	c := withAddressedRemote(t)
 	c.changeAddress("192.0.2.1")
 	c.runFor(time.Minute)
@@ -136,6 +140,7 @@ func TestResourcesSurviveReconnectionToSameAddress(t *testing.T) {
 // cannot be stopped. An administrator then changes the remote node's address to that of another machine. When
 // another cluster node connects to the new address, it must refuse the new machine.
 func TestRemoteNodeCannotSwitchMachinesWhileItRunsResources(t *testing.T) {
+	parallel(t)
 	withControl(t, "the address belongs to another machine", func(t *testing.T, replaced bool) {
 		c := withAddressedRemote(t)
 		former := c.remote("far")
@@ -157,6 +162,7 @@ func TestRemoteNodeCannotSwitchMachinesWhileItRunsResources(t *testing.T) {
 }
 
 func TestUnmanagedRemoteNodeSurvivesLossOfConnectionHost(t *testing.T) {
+	parallel(t)
 	withControl(t, "the connection is unmanaged", func(t *testing.T, unmanaged bool) {
 		c := withEditedRemotes(t)
 		if unmanaged {
@@ -175,6 +181,7 @@ func TestUnmanagedRemoteNodeSurvivesLossOfConnectionHost(t *testing.T) {
 // maintenance of that cluster node. The connection must start elsewhere once the crashed node has been fenced. The
 // remote node must not be disturbed.
 func TestRemoteConnectionMovesOffFencedNode(t *testing.T) {
+	parallel(t)
 	c := withEditedRemotes(t)
 	far := c.remote("far")
 	holder := c.nodes[c.holderOf(far)]
@@ -191,7 +198,8 @@ func TestRemoteConnectionMovesOffFencedNode(t *testing.T) {
 // This test checks that a remote node stays usable if its connection is migrating and the target of that migration
 // crashes. The remote node must not be fenced, and it must still be possible to move r0 off the remote node.
 func TestRemoteNodeSurvivesFailedMigrationOfConnection(t *testing.T) {
-	for _, action := range []string{"migrate_to", "migrate_from"} {
+	parallel(t)
+	for _, action := range variants(t, []string{"migrate_to", "migrate_from"}) {
 		t.Run(action, func(t *testing.T) {
 			c := withEditedRemotes(t)
 			source := c.holderOf(c.remote("far"))

@@ -9,6 +9,7 @@ import (
 )
 
 func TestIdleRemoteNodeIsNotFencedAfterFailedReconnection(t *testing.T) {
+	parallel(t)
 	withControl(t, "it becomes unreachable", func(t *testing.T, unreachable bool) {
 		c := withEditedRemotes(t)
 		far := c.remote("far")

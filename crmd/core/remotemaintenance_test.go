@@ -11,8 +11,9 @@ import (
 )
 
 func TestRemoteDaemonCanStopDuringMaintenance(t *testing.T) {
-	for _, name := range []string{"far", "inner"} {
-		for kind, set := range map[string]func(c *cluster, value string){
+	parallel(t)
+	for _, name := range variants(t, []string{"far", "inner"}) {
+		for kind, set := range namedVariants(t, map[string]func(c *cluster, value string){
 			"permanent": func(c *cluster, value string) {
 				c.modify("nodes", `<node id="`+name+`" uname="`+name+`" type="remote"><instance_attributes id="upkeep">
 <nvpair id="upkeep-1" name="maintenance" value="`+value+`"/></instance_attributes></node>`)
@@ -21,7 +22,7 @@ func TestRemoteDaemonCanStopDuringMaintenance(t *testing.T) {
 				up := cib.AttrUpdate{Node: name, Name: "maintenance", Value: value}
 				c.dc().write(0, func(o *simNode) (cib.Version, error) { return o.attr(up) })
 			},
-		} {
+		}) {
 			t.Run(name+" with a "+kind+" attribute", func(t *testing.T) {
 				c := withEditedRemotes(t)
 				r := c.remote(name)

@@ -25,6 +25,7 @@ func bootWithEditedRemotes(t *testing.T, edits ...string) *cluster {
 // constraint bans r2 from the remote node. The connection must start even if r2 has not been probed on the remote
 // node yet.
 func TestRemoteConnectionStartsAfterPrerequisite(t *testing.T) {
+	parallel(t)
 	withControl(t, "r2 may be probed on the remote node", func(t *testing.T, probed bool) {
 		discovery := map[bool]string{false: "never", true: "always"}[probed]
 		c := bootWithEditedRemotes(t, "</constraints>", `<rsc_order id="ord" first="r2" then="far"/>
@@ -38,6 +39,7 @@ func TestRemoteConnectionStartsAfterPrerequisite(t *testing.T) {
 // represents the container's storage. The node that runs r2 crashes. The cluster must recover r2, and must restart
 // the container at most once. The result must be the same whether or not a constraint bans r2 from the guest.
 func TestGuestContainerDoesNotStartWithoutPrerequisite(t *testing.T) {
+	parallel(t)
 	withControl(t, "r2 is allowed in the guest", func(t *testing.T, allowed bool) {
 		constraints := `<rsc_location id="l1" rsc="r1" node="node1" score="1000"/><rsc_order id="ord" first="r2" then="vm"/>
 <rsc_location id="home" rsc="r2" node="node3" score="100"/><rsc_location id="host" rsc="vm" node="node2" score="100"/>`
@@ -57,14 +59,15 @@ func TestGuestContainerDoesNotStartWithoutPrerequisite(t *testing.T) {
 }
 
 func TestOrderConstraintOnRemoteConnectionDoesNotBlockStartup(t *testing.T) {
+	parallel(t)
 	const prefersFar = `<rsc_location id="pref" rsc="r2" node="far" score="100"/>`
-	for name, constraints := range map[string]string{
+	for name, constraints := range namedVariants(t, map[string]string{
 		"direct":   `<rsc_order id="ord" first="r2" then="far"/>` + prefersFar,
 		"indirect": `<rsc_order id="ord" first="r2" then="vm"/><rsc_order id="ord2" first="vm" then="far"/>` + prefersFar,
 		"optional": `<rsc_order id="ord" first="r2" then="far" kind="Optional"/>` + prefersFar,
 		"one of a set": `<rsc_order id="ord"><resource_set id="set1" sequential="false" require-all="false"><resource_ref id="r2"/>
 <resource_ref id="vm"/></resource_set><resource_set id="set2"><resource_ref id="far"/></resource_set></rsc_order>` + prefersFar,
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := bootWithEditedRemotes(t, "</constraints>", constraints+"</constraints>")
 			c.waitFor("start of all resources", time.Minute, func() bool { return c.isPlacedOnRemotes() && c.allRunning() })
@@ -76,6 +79,7 @@ func TestOrderConstraintOnRemoteConnectionDoesNotBlockStartup(t *testing.T) {
 }
 
 func TestOrderingAResourceBeforeItsGuestNodeCausesAWarning(t *testing.T) {
+	parallel(t)
 	c := withEditedRemotes(t)
 	c.modify("constraints", `<rsc_order id="ord" first="r1" then="vm"/>`)
 	if c.runFor(time.Minute); !c.isPlacedOnRemotes() || c.countLogged("r1 runs on inner, but an order constraint makes it start before") == 0 {

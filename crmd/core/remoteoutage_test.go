@@ -13,9 +13,9 @@ import (
 // maintenance. Maintenance cancels the connection's recurring monitor.
 func forEachConnectionMaintenance(t *testing.T, test func(c *cluster, r *simNode, set func(on bool))) {
 	t.Helper()
-	for _, mode := range []struct{ node, scope string }{
+	for _, mode := range variants(t, []struct{ node, scope string }{
 		{"far", "cluster"}, {"far", "holder"}, {"far", "resource"}, {"inner", "cluster"}, {"inner", "holder"},
-	} {
+	}) {
 		t.Run(mode.node+" with maintenance of the "+mode.scope, func(t *testing.T) {
 			c := withEditedRemotes(t, `interval="20s" timeout="10s"`, `interval="20s" timeout="120s"`)
 			r := c.remote(mode.node)
@@ -37,6 +37,7 @@ func forEachConnectionMaintenance(t *testing.T, test func(c *cluster, r *simNode
 }
 
 func TestRemoteNodeSurvivesNetworkOutageDuringMaintenance(t *testing.T) {
+	parallel(t)
 	forEachConnectionMaintenance(t, func(c *cluster, r *simNode, set func(bool)) {
 		set(true)
 		c.cutRemote(r, 40*time.Second)
@@ -51,6 +52,7 @@ func TestRemoteNodeSurvivesNetworkOutageDuringMaintenance(t *testing.T) {
 
 // The simulation's checker fails this test if a resource starts elsewhere before the node is down.
 func TestUnreachableRemoteNodeIsFencedAfterMaintenance(t *testing.T) {
+	parallel(t)
 	forEachConnectionMaintenance(t, func(c *cluster, r *simNode, set func(bool)) {
 		set(true)
 		c.cutRemote(r, time.Hour)
@@ -64,6 +66,7 @@ func TestUnreachableRemoteNodeIsFencedAfterMaintenance(t *testing.T) {
 // connection's monitor has on-fail=ignore. The outage begins and ends between two runs of that monitor, so the
 // executor never reports a changed result.
 func TestRemoteResourcesAreStillMonitoredAfterAnOutageWithOnFailIgnore(t *testing.T) {
+	parallel(t)
 	c := withEditedRemotes(t, `interval="20s" timeout="10s"`, `interval="60s" timeout="10s" on-fail="ignore"`)
 	far := c.remote("far")
 	c.cutRemote(far, 20*time.Second)
@@ -76,6 +79,7 @@ func TestRemoteResourcesAreStillMonitoredAfterAnOutageWithOnFailIgnore(t *testin
 // start elsewhere, even though fencing is disabled. The simulation's checker fails the test if a resource starts
 // on a second node.
 func TestRemoteOutageCausesNoDuplicateStart(t *testing.T) {
+	parallel(t)
 	forEachConnectionMaintenance(t, func(c *cluster, r *simNode, set func(bool)) {
 		c.modify("crm_config", `<cluster_property_set id="o"><nvpair id="o1" value="false"/></cluster_property_set>`)
 		set(true)
@@ -86,7 +90,9 @@ func TestRemoteOutageCausesNoDuplicateStart(t *testing.T) {
 
 // The last sign of life precedes an outage, and a new session takes time to begin. Neither may count as part of the outage.
 func TestRemoteNodeSurvivesOutageJustBelowItsTimeout(t *testing.T) {
-	for offset := time.Duration(0); offset < 200*time.Millisecond; offset += 50 * time.Millisecond {
+	parallel(t)
+	for i := range variantsBelow(t, 4) {
+		offset := time.Duration(i) * 50 * time.Millisecond
 		c := withEditedRemotes(t, `interval="20s" timeout="10s"`, `interval="1h" timeout="10s"`)
 		far := c.remote("far")
 		c.runFor(offset)

@@ -14,6 +14,7 @@ import (
 // The simulation's checker fails these tests if a resource is started or promoted on a second node.
 
 func TestFreezePolicyCausesNoDuplicateStartOnRemoteNode(t *testing.T) {
+	parallel(t)
 	withControl(t, "no-quorum-policy=freeze", func(t *testing.T, freezes bool) {
 		c := withEditedRemotes(t)
 		far := c.remote("far")
@@ -41,6 +42,7 @@ func TestFreezePolicyCausesNoDuplicateStartOnRemoteNode(t *testing.T) {
 }
 
 func TestFreezePolicyPreventsRestartsOnRemoteNode(t *testing.T) {
+	parallel(t)
 	withControl(t, "no quorum", func(t *testing.T, splits bool) {
 		c := withEditedRemotes(t)
 		far := c.remote("far")
@@ -63,7 +65,8 @@ func TestFreezePolicyPreventsRestartsOnRemoteNode(t *testing.T) {
 // remote connection. Just before the split, the DC tells this host to start r2 on the remote node, or to migrate
 // r2 there. The host then loses the fencing race.
 func TestFencingRaceCausesNoDuplicateStartOnRemoteNode(t *testing.T) {
-	for _, action := range []string{"start", "migrate_to"} {
+	parallel(t)
+	for _, action := range variants(t, []string{"start", "migrate_to"}) {
 		t.Run(action, func(t *testing.T) {
 			c := newCluster(t, 1, 2, withOption(fencedConfig(), "no-quorum-policy", "ignore")).withRemotes("")
 			for i := range c.nodes {

@@ -26,16 +26,17 @@ func (c *cluster) loseRemoteUntilFenced() (far *simNode, holder int) {
 // This test checks that adding reconnect_interval to a connection does not get the remote node fenced again for an
 // old failure. Before the change, the remote node has failed, has been fenced and has been reconnected.
 func TestNewReconnectIntervalCausesNoSecondFencing(t *testing.T) {
+	parallel(t)
 	moveAway := func(c *cluster, holder int) {
 		c.modify("constraints", `<rsc_location id="ban" rsc="far" node="`+c.nodes[holder].name+`" score="-INFINITY"/>`)
 	}
-	for name, then := range map[string]func(c *cluster, holder int){
+	for name, then := range namedVariants(t, map[string]func(c *cluster, holder int){
 		"same holder":                 func(*cluster, int) {},
 		"another holder":              moveAway,
 		"former holder has shut down": (*cluster).requestShutdown,
-	} {
-		for kind, monitor := range map[string]string{"monitor": farMonitor, "no monitor": ""} {
-			for _, interval := range []string{"15s", "1h"} {
+	}) {
+		for kind, monitor := range namedVariants(t, map[string]string{"monitor": farMonitor, "no monitor": ""}) {
+			for _, interval := range variants(t, []string{"15s", "1h"}) {
 				t.Run(name+", "+kind+", "+interval, func(t *testing.T) {
 					c := withEditedRemotes(t, farMonitor, monitor)
 					_, holder := c.loseRemoteUntilFenced()
@@ -57,10 +58,11 @@ func TestNewReconnectIntervalCausesNoSecondFencing(t *testing.T) {
 // reconnect_interval has elapsed. In one subtest, the cluster node that hosted the connection shuts down. In the
 // other subtest, the status section of the CIB is lost.
 func TestFencedRemoteNodeReconnectsDespiteClusterChanges(t *testing.T) {
-	for name, change := range map[string]func(c *cluster, holder int){
+	parallel(t)
+	for name, change := range namedVariants(t, map[string]func(c *cluster, holder int){
 		"the former holder shuts down": (*cluster).requestShutdown,
 		"the status section is lost":   func(c *cluster, _ int) { c.loseStatusSection() },
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := withEditedRemotes(t, farParams, farParams+reconnects)
 			far, holder := c.loseRemoteUntilFenced()
@@ -80,6 +82,7 @@ func TestFencedRemoteNodeReconnectsDespiteClusterChanges(t *testing.T) {
 }
 
 func TestRemoteReconnectionWaitsForReconnectInterval(t *testing.T) {
+	parallel(t)
 	c := withEditedRemotes(t, farParams, farParams+reconnects)
 	for range 2 {
 		c.fenced["far"] = 0

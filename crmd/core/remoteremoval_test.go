@@ -19,6 +19,7 @@ func (c *cluster) deleteAndSettle(xpath string) {
 
 // The simulation's checker reports an error if r1 starts on another node while r1 is still running in the guest.
 func TestGuestRemovalAfterRefreshCausesNoDuplicateStart(t *testing.T) {
+	parallel(t)
 	withControl(t, "the removal precedes the probes", func(t *testing.T, early bool) {
 		c := withEditedRemotes(t)
 		inner := c.remote("inner")
@@ -35,7 +36,8 @@ func TestGuestRemovalAfterRefreshCausesNoDuplicateStart(t *testing.T) {
 }
 
 func TestResourcesAreNotLockedToRemovedNode(t *testing.T) {
-	for _, rsc := range []string{"far", "vm"} {
+	parallel(t)
+	for _, rsc := range variants(t, []string{"far", "vm"}) {
 		withControl(t, "shutdown-lock and removal of "+rsc, func(t *testing.T, locks bool) {
 			c := withEditedRemotes(t)
 			if locks {
@@ -52,6 +54,7 @@ func TestResourcesAreNotLockedToRemovedNode(t *testing.T) {
 
 // The simulation's checker reports an error if r0 starts on a second node while r0 is still running on the remote node.
 func TestLostRemoteNodeCanBeRemovedOnlyAfterFencing(t *testing.T) {
+	parallel(t)
 	c := withEditedRemotes(t)
 	far := c.remote("far")
 	c.fenceOK = func(string) bool { return false }
@@ -78,6 +81,7 @@ const farEntry = "/cib/configuration/nodes/node[@id='far']"
 
 // The simulation's checker reports an error if r0 starts on a second node while r0 is still running on the remote node.
 func TestLostRemoteNodeIsFencedDespiteDeletedConnection(t *testing.T) {
+	parallel(t)
 	withControl(t, "its entry is deleted", func(t *testing.T, deleted bool) {
 		c := withEditedRemotes(t)
 		c.fenceOK = func(string) bool { return false }
@@ -96,6 +100,7 @@ func TestLostRemoteNodeIsFencedDespiteDeletedConnection(t *testing.T) {
 }
 
 func TestDeletedEntryOfConnectedRemoteNodeIsRestored(t *testing.T) {
+	parallel(t)
 	c := withEditedRemotes(t)
 	c.deleteAndSettle(farEntry)
 	if c.dc().root.FindElement("configuration/nodes/node[@id='far'][@type='remote']") == nil {
@@ -104,6 +109,7 @@ func TestDeletedEntryOfConnectedRemoteNodeIsRestored(t *testing.T) {
 }
 
 func TestDeletedRemoteNodeIsDrainedWithoutFencing(t *testing.T) {
+	parallel(t)
 	c := withEditedRemotes(t)
 	c.slow["r0 stop"] = 15 * time.Second
 	c.deleteAndSettle("//primitive[@id='far']")

@@ -13,6 +13,7 @@ import (
 // The simulation's checker fails these tests if a resource is started or promoted on a second node.
 
 func TestDisconnectedRemoteNodeIsNotAssumedIdleAfterRefresh(t *testing.T) {
+	parallel(t)
 	withControl(t, "it leaves before the probe", func(t *testing.T, early bool) {
 		c := withEditedRemotes(t)
 		c.setClusterOption("maintenance-mode", "true")
@@ -32,6 +33,7 @@ func TestDisconnectedRemoteNodeIsNotAssumedIdleAfterRefresh(t *testing.T) {
 // refresh. In maintenance mode, an administrator refreshes r0, and the remote node that runs r0 disconnects
 // immediately afterward. The node is still unreachable when maintenance mode ends.
 func TestAbsentRemoteNodeIsFencedAfterRefresh(t *testing.T) {
+	parallel(t)
 	c := withEditedRemotes(t)
 	far := c.remote("far")
 	c.setClusterOption("maintenance-mode", "true")
@@ -49,7 +51,8 @@ func TestAbsentRemoteNodeIsFencedAfterRefresh(t *testing.T) {
 // even with resource-discovery=never. The node disconnects in maintenance mode, which erases its operation history
 // but leaves its resources running.
 func TestRemoteResourcesAreFoundOnReconnectEvenIfDiscoveryIsDisabled(t *testing.T) {
-	for _, name := range []string{"far", "inner"} {
+	parallel(t)
+	for _, name := range variants(t, []string{"far", "inner"}) {
 		withControl(t, "resource-discovery=never on "+name, func(t *testing.T, never bool) {
 			c := withEditedRemotes(t)
 			if never {

@@ -13,11 +13,12 @@ import (
 // r0. The majority partition does not learn that the resources have stopped, and its CIB still shows r0 as running. The
 // majority must not rely on that outdated record.
 func TestDependentWaitsWhileRemoteStateIsUnknown(t *testing.T) {
-	for name, config := range map[string][]string{
+	parallel(t)
+	for name, config := range namedVariants(t, map[string][]string{
 		"the holder has released the node":  nil,
 		"the holder has kept the node":      {"far stop"},
 		"the stop of r0 is still under way": {"r0 stop"},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := withEditedRemotes(t)
 			holder := c.nodes[c.holderOf(c.remote("far"))]

@@ -9,7 +9,8 @@ import (
 )
 
 func TestSettingTerminateAttributeFencesRemoteOrGuestNodeOnce(t *testing.T) {
-	for _, name := range []string{"far", "inner"} {
+	parallel(t)
+	for _, name := range variants(t, []string{"far", "inner"}) {
 		t.Run(name, func(t *testing.T) {
 			c := withEditedRemotes(t)
 			n := c.remote(name)

@@ -23,7 +23,8 @@ func (c *cluster) deleteElement(id string) {
 }
 
 func TestRemovedGuestIsStoppedBeforeResourceRecovery(t *testing.T) {
-	for name, id := range map[string]string{"the container": "vm", "remote-node": "vm-n"} {
+	parallel(t)
+	for name, id := range namedVariants(t, map[string]string{"the container": "vm", "remote-node": "vm-n"}) {
 		withControl(t, "a stop fails after deleting "+name, func(t *testing.T, fails bool) {
 			c := withEditedRemotes(t)
 			c.slow["vm stop"] = 10 * time.Second
@@ -50,7 +51,8 @@ func TestRemovedGuestIsStoppedBeforeResourceRecovery(t *testing.T) {
 }
 
 func TestResourcesOfRemovedGuestAreRecoveredAfterRefresh(t *testing.T) {
-	for _, id := range []string{"vm", "vm-n"} {
+	parallel(t)
+	for _, id := range variants(t, []string{"vm", "vm-n"}) {
 		c := withEditedRemotes(t)
 		c.slow["vm stop"] = 10 * time.Second
 		c.failures["r1 stop inner"] = 1
@@ -96,6 +98,7 @@ func formedWithBundle(t *testing.T, last string) *cluster {
 }
 
 func TestBundleScalesDownRegardlessOfReplicaConnectionOrder(t *testing.T) {
+	parallel(t)
 	withControl(t, "the removed replica connected first", func(t *testing.T, first bool) {
 		c := formedWithBundle(t, map[bool]string{false: "box-1", true: "box-0"}[first])
 		before := c.graphs
@@ -109,16 +112,17 @@ func TestBundleScalesDownRegardlessOfReplicaConnectionOrder(t *testing.T) {
 }
 
 func TestPromotionWaitsForStopOfRemovedReplica(t *testing.T) {
+	parallel(t)
 	const clone = `<clone id="set"><meta_attributes id="sm"><nvpair id="sp" name="promotable" value="true"/></meta_attributes>` +
 		statefulPrimitive + `</clone>`
-	for name, remove := range map[string]func(c *cluster){
+	for name, remove := range namedVariants(t, map[string]func(c *cluster){
 		"the bundle shrinks": func(c *cluster) { c.modify("resources", `<bundle id="box"><podman replicas="1"/></bundle>`) },
 		"a clone replaces the bundle": func(c *cluster) {
 			c.dc().write(0, func(o *simNode) (cib.Version, error) {
 				return o.apply(cib.Request{Op: cib.OpReplace, XPath: "//bundle", Data: []byte(clone)})
 			})
 		},
-	} {
+	}) {
 		withControl(t, name+" and a stop fails", func(t *testing.T, fails bool) {
 			c := formedWithBundle(t, "box-0")
 			c.modify("constraints", `<rsc_location id="lead" rsc="box" role="Promoted" node="box-1" score="INFINITY"/>`)

@@ -12,6 +12,7 @@ import (
 // This test checks that a stop gets its full timeout again if the controller repeats the stop after an executor
 // crash. An operation's timeout begins when its agent starts.
 func TestRepeatedStopGetsFullTimeout(t *testing.T) {
+	parallel(t)
 	for name, crashAfter := range map[string]time.Duration{"early crash": time.Minute, "late crash": 5 * time.Minute} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 2, 3, slowR0("stop")).bootAndSettle()
@@ -31,6 +32,7 @@ func TestRepeatedStopGetsFullTimeout(t *testing.T) {
 // DC. The executor crashes during the stop of r0. The node must wait for the repeated stop of r0 before it stops
 // r2, on which r0 depends.
 func TestRepeatedStopGetsFullTimeoutWithoutDC(t *testing.T) {
+	parallel(t)
 	config := strings.Replace(slowR0("stop"), `<constraints>`, `<constraints><rsc_order id="o9" first="r2" then="r0"/>`, 1)
 	c := newCluster(t, 2, 3, preferNode(config, "node3", "r2")).bootAndSettle()
 	n := c.nodes[2]

@@ -13,6 +13,7 @@ import (
 // the remote executor then restarts again. The controller must learn of the success from the new executor's
 // snapshot, and the remote node must not be fenced.
 func TestResultOfRepeatedStopSurvivesExecutorRestart(t *testing.T) {
+	parallel(t)
 	c, far := formedWithRemotes(t, 1, "")
 	c.slow["r0 stop"] = 2 * time.Second
 	c.placeR0("node1")

@@ -14,6 +14,7 @@ import (
 // This test checks that a node writes its operation history again after its copy of the CIB has been replaced. The
 // node's first write reaches only the node's own copy, and the DC's copy then overwrites that copy.
 func TestNodeRewritesHistoryAfterLocalCIBIsReplaced(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 1, fencedConfig())
 	n := c.nodes[(c.dc().i+1)%3]
 	c.part = map[int]int{n.i: 1}

@@ -17,6 +17,7 @@ import (
 // crashes and returns with a new node ID, as a replacement machine would. An administrator sets the attribute just
 // as the DC rewrites the entry.
 func TestAttributeUpdateIsNotLostWhileNodeIDChanges(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 941, unfencedConfig())
 	n := c.nodes[(c.dc().i+1)%3]
 	update := cib.Request{Op: cib.OpModify, Section: "nodes", Data: fmt.Appendf(nil,

@@ -13,9 +13,10 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
-var replanSeeds = flag.Uint64("replan.seeds", 48, "how many interrupted recoveries to simulate")
+var replanSeeds = flag.Uint64("replan.seeds", tier.Pick[uint64](6, 200), "how many interrupted recoveries to simulate")
 
 func (c *cluster) modifyElement(xml string) {
 	if c.dc() != nil {
@@ -157,6 +158,7 @@ func (w *orderWatch) disturb(rng *rand.Rand, first bool) (string, func()) {
 // This test checks that order constraints hold if a recovery is interrupted at a random moment. It applies two or
 // three random faults or commands in quick succession, to both common and random configurations.
 func TestOrderConstraintsHoldDuringRandomInterruptions(t *testing.T) {
+	parallel(t)
 	layouts := commonLayouts()
 	for seed := range *replanSeeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

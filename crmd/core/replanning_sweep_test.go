@@ -16,13 +16,13 @@ import (
 // test tries each prerequisite of each configuration in commonLayouts. If a dependent resource
 // needs the prerequisite on its own node, the failure is injected on that node.
 func TestOrderConstraintsHoldAfterErasingHistoryOfPrerequisite(t *testing.T) {
-	for i, common := range commonLayouts() {
+	parallel(t)
+	for i, common := range variants(t, commonLayouts()) {
 		l := layout{basicLayout: common}
-		for _, d := range l.needs {
-			if len(d.first) == 1 && len(d.then) == 1 && d.local && i > 0 {
-				continue // The first layout covers the members of a plain group.
-			}
-			for _, fault := range []string{"dies", "power", "stays down"} {
+		// The first layout covers the members of a plain group.
+		needs := slices.DeleteFunc(slices.Clone(l.needs), func(d need) bool { return len(d.first) == 1 && len(d.then) == 1 && d.local && i > 0 })
+		for _, d := range variants(t, needs) {
+			for _, fault := range variants(t, []string{"dies", "power", "stays down"}) {
 				t.Run(strings.Join([]string{l.name, d.first, d.then, fault}, " "), func(t *testing.T) { loseAndErase(t, l, d, fault) })
 			}
 		}

@@ -34,16 +34,17 @@ func (c *cluster) wantNoFailCounts() {
 
 // The service is started by hand on node2, although the cluster would start it on node3.
 func TestServiceThatWasStartedByHandIsFoundWhenMaintenanceEnds(t *testing.T) {
+	parallel(t)
 	restartDC := func(c *cluster) { c.killCRM(c.dc().i, 500*time.Millisecond) }
 	type disturbance struct{ before, after func(c *cluster) }
-	for scope, set := range unmanagingScopes {
-		for name, d := range map[string]disturbance{
+	for scope, set := range namedVariants(t, unmanagingScopes) {
+		for name, d := range namedVariants(t, map[string]disturbance{
 			"undisturbed":           {},
 			"refresh before":        {before: func(c *cluster) { c.startRefresh("r0") }},
 			"new DC before":         {before: restartDC},
 			"new DC at the end":     {after: restartDC},
 			"new DC during a probe": {after: func(c *cluster) { c.runFor(time.Second); restartDC(c) }},
-		} {
+		}) {
 			t.Run(scope+", "+name, func(t *testing.T) {
 				c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()
 				target := func(role string) {
@@ -72,7 +73,8 @@ func TestServiceThatWasStartedByHandIsFoundWhenMaintenanceEnds(t *testing.T) {
 }
 
 func TestServiceThatWasMovedByHandIsNotRestartedWhenMaintenanceEnds(t *testing.T) {
-	for _, scope := range []string{"cluster", "resource", "node"} {
+	parallel(t)
+	for _, scope := range variants(t, []string{"cluster", "resource", "node"}) {
 		t.Run(scope, func(t *testing.T) {
 			c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node2", "r0")).bootAndSettle()
 			unmanagingScopes[scope](c, "true", "false")
@@ -91,6 +93,7 @@ func TestServiceThatWasMovedByHandIsNotRestartedWhenMaintenanceEnds(t *testing.T
 }
 
 func TestInstanceThatWasPromotedByHandIsFoundWhenMaintenanceEnds(t *testing.T) {
+	parallel(t)
 	c, former := withPromotedInstance(t)
 	other := c.nodes[(former.i+1)%3]
 	c.enterMaintenance()
@@ -106,7 +109,8 @@ func TestInstanceThatWasPromotedByHandIsFoundWhenMaintenanceEnds(t *testing.T) {
 }
 
 func TestProbesAfterMaintenanceDisturbNothing(t *testing.T) {
-	for scope, set := range unmanagingScopes {
+	parallel(t)
+	for scope, set := range namedVariants(t, unmanagingScopes) {
 		t.Run(scope, func(t *testing.T) {
 			c := newCluster(t, 2, 3, withPromotable(preferNode(fencedConfig(), "node2", "r0"), "")).bootAndSettle()
 			c.nodes[1].lrm.end("r0")
@@ -141,6 +145,7 @@ func (c *cluster) lastFailureOfR0() string {
 }
 
 func TestParameterThatWasChangedInMaintenanceStillCausesARestart(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()
 	c.enterMaintenance()
 	c.modify("resources", `<primitive id="r0"><instance_attributes id="p"><nvpair id="p1" name="state" value="new"/></instance_attributes></primitive>`)
@@ -155,7 +160,8 @@ func TestParameterThatWasChangedInMaintenanceStillCausesARestart(t *testing.T) {
 
 // The guest stays connected while its virtual machine is migrated by hand. The probes of the two hosts answer in either order.
 func TestGuestThatWasMigratedByHandIsFoundWhenMaintenanceEnds(t *testing.T) {
-	for _, slow := range []string{"neither", "source", "target"} {
+	parallel(t)
+	for _, slow := range variants(t, []string{"neither", "source", "target"}) {
 		t.Run(slow, func(t *testing.T) {
 			c := withEditedRemotes(t, `<nvpair id="vm-n"`, vmMigrates)
 			inner := c.remote("inner")

@@ -11,7 +11,8 @@ import (
 // This test checks that an operation does not count as failed if the executor dies before the operation has a
 // result. The executor dies while r0 is moving to another node. In half of the runs, the controller dies too.
 func TestExecutorCrashDuringOperationCausesNoFencing(t *testing.T) {
-	for seed := range uint64(40) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(40)) {
 		c := formedCluster(t, 1300+seed, fencedConfig())
 		on := c.runningOn("r0")
 		c.slow["r0 stop"], c.slow["r0 start"], c.slow["r0 monitor"] = time.Second, time.Second, 300*time.Millisecond
@@ -39,8 +40,9 @@ func TestExecutorCrashDuringOperationCausesNoFencing(t *testing.T) {
 // This test checks that a restarted controller leaves cleanly if it is told to shut down before it has joined the
 // cluster.
 func TestShutdownDuringControllerStartupIsClean(t *testing.T) {
-	for i := range 3 {
-		for _, after := range []time.Duration{0, time.Millisecond, 4 * time.Millisecond, 7 * time.Millisecond} {
+	parallel(t)
+	for i := range variantsBelow(t, 3) {
+		for _, after := range variants(t, []time.Duration{0, time.Millisecond, 4 * time.Millisecond, 7 * time.Millisecond}) {
 			c := formedCluster(t, 1350+uint64(i), fencedConfig())
 			n := c.nodes[i]
 			c.killCRM(i, 50*time.Millisecond)

@@ -13,6 +13,7 @@ import (
 // while the previous transition is still waiting for an unrelated start. Node1 must be fenced before r0 starts
 // elsewhere.
 func TestFailedStopDuringSchedulerRunCausesFencing(t *testing.T) {
+	parallel(t)
 	withControl(t, "the stop fails during the scheduler run", func(t *testing.T, during bool) {
 		c := newCluster(t, 1, 3, preferNode(preferNode(fencedConfig(), "node1", "r0"), "node2", "r1")).bootAndSettle()
 		c.slow["r0 stop"], c.slow["r1 start"], c.failures["r0 stop node1"] = 5*time.Second, 15*time.Second, 1

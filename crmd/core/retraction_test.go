@@ -16,14 +16,15 @@ import (
 // quorum, because the messaging daemons of the other nodes keep voting. However, the CIB daemons of the other nodes
 // have stopped, so the node's CIB write can be refused.
 func TestSBDWatcherStopsDespiteFailedCIBWrite(t *testing.T) {
-	for name, tt := range map[string]struct {
+	parallel(t)
+	for name, tt := range namedVariants(t, map[string]struct {
 		size    int
 		refuses bool
 	}{
 		"accepted":          {size: 3},
 		"refused":           {size: 3, refuses: true},
 		"two_node, refused": {size: 2, refuses: true},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := sbdClusterWithIdleNode2(t, tt.size, "false")
 			last := c.nodes[0]
@@ -50,7 +51,8 @@ func TestSBDWatcherStopsDespiteFailedCIBWrite(t *testing.T) {
 // formed a quorum without node1, they would consider node1 fenced as soon as the old, shorter
 // timeout had elapsed.
 func TestWatchdogTimeoutIsNotRaisedWhileMostControllersAreDown(t *testing.T) {
-	for stopped, want := range map[int]time.Duration{1: time.Minute, 2: 5 * time.Second} {
+	parallel(t)
+	for stopped, want := range namedVariants(t, map[int]time.Duration{1: time.Minute, 2: 5 * time.Second}) {
 		c := armedCluster(t, watchdogConfig())
 		last := c.nodes[0]
 		for _, n := range c.nodes[1 : 1+stopped] {

@@ -17,14 +17,15 @@ import (
 // answers. If that counted as a failure, the machine would be rebooted forever. After a very short reboot, no quorum
 // view lacks the node.
 func TestFencingSucceedsIfTargetReturnsWithoutController(t *testing.T) {
+	parallel(t)
 	faults := map[string]func(c *cluster, i int){
 		"power loss":      (*cluster).crash,
 		"dead controller": func(c *cluster, i int) { c.killCRM(i, time.Hour) },
 	}
-	for name, fault := range faults {
-		for _, size := range []int{2, 3} {
-			for _, boot := range []time.Duration{100 * time.Millisecond, 5 * time.Second} {
-				for _, answer := range []time.Duration{0, 6 * time.Second, 20 * time.Second} {
+	for name, fault := range namedVariants(t, faults) {
+		for _, size := range variants(t, []int{2, 3}) {
+			for _, boot := range variants(t, []time.Duration{100 * time.Millisecond, 5 * time.Second}) {
+				for _, answer := range variants(t, []time.Duration{0, 6 * time.Second, 20 * time.Second}) {
 					t.Run(fmt.Sprintf("%s, %d nodes, boot in %v, answer in %v", name, size, boot, answer), func(t *testing.T) {
 						c, target := formedWithPreferredPeer(t, size)
 						c.fenceAnswerDelay = answer
@@ -49,6 +50,7 @@ func TestFencingSucceedsIfTargetReturnsWithoutController(t *testing.T) {
 
 // An absence that ended before the device acted does not support the device's report.
 func TestFalseSuccessIsRejectedIfTargetReturnedBeforeDeviceActed(t *testing.T) {
+	parallel(t)
 	c, target := formedWithPreferredPeer(t, 3)
 	c.devicesLie = true
 	c.configure("resources", deviceParameter("pcmk_delay_base", "20s"))
@@ -62,6 +64,7 @@ func TestFalseSuccessIsRejectedIfTargetReturnedBeforeDeviceActed(t *testing.T) {
 
 // An administrator who tests a device must learn that it does nothing, even if the target has nothing to lose.
 func TestFalseSuccessIsRejectedIfUnusedNodeStaysInRing(t *testing.T) {
+	parallel(t)
 	c, target := formedWithPreferredPeer(t, 3)
 	c.crash(target.i)
 	c.runFor(time.Minute)
@@ -77,6 +80,7 @@ func TestFalseSuccessIsRejectedIfUnusedNodeStaysInRing(t *testing.T) {
 
 // The survivor lacks quorum when it orders the fencing, so the target's return looks like a merge with a former quorum.
 func TestUnusedTargetCountsAsFencedDespiteMissedQuorum(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 7, 2, withOption(fencedConfig(), "no-quorum-policy", "ignore")).bootAndSettle()
 	target := c.nodes[1-c.dc().i]
 	c.prefer(target)
@@ -91,6 +95,7 @@ func TestUnusedTargetCountsAsFencedDespiteMissedQuorum(t *testing.T) {
 
 // The ring can report a node's return a moment before the group reports its controller, which has survived.
 func TestFalseSuccessIsRejectedIfControllerFollowsTheRing(t *testing.T) {
+	parallel(t)
 	c, target := formedWithPreferredPeer(t, 3)
 	c.devicesLie, c.fenceAnswerDelay = true, 10*time.Second
 	c.killCRM(target.i, time.Hour)
@@ -163,7 +168,8 @@ func (c *cluster) restartRingDaemon(n *simNode) {
 
 // A restart of the messaging daemon looks like a quick reboot, but the resources survive it.
 func TestDaemonRestartDoesNotConfirmFalseSuccess(t *testing.T) {
-	for _, answer := range []time.Duration{0, time.Second, 10 * time.Second} {
+	parallel(t)
+	for _, answer := range variants(t, []time.Duration{0, time.Second, 10 * time.Second}) {
 		t.Run(fmt.Sprint("answer in ", answer), func(t *testing.T) {
 			c, target := afterFalseAction(t, "reboot", answer)
 			c.runFor(time.Second)
@@ -175,6 +181,7 @@ func TestDaemonRestartDoesNotConfirmFalseSuccess(t *testing.T) {
 
 // A machine that was switched off cannot stay in the ring, so its presence refutes the report.
 func TestReturnDoesNotConfirmPowerOff(t *testing.T) {
+	parallel(t)
 	c, target := afterFalseAction(t, "off", 20*time.Second)
 	c.split(map[int]int{target.i: 1})
 	c.runFor(3 * time.Second)
@@ -184,7 +191,8 @@ func TestReturnDoesNotConfirmPowerOff(t *testing.T) {
 
 // The target never leaves the majority. Only the DC is absent.
 func TestAbsenceOfDCDoesNotConfirmFalseSuccess(t *testing.T) {
-	for _, size := range []int{2, 3} {
+	parallel(t)
+	for _, size := range variants(t, []int{2, 3}) {
 		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) {
 			c, target := formedWithPreferredPeer(t, size)
 			c.devicesLie, c.fenceAnswerDelay = true, 10*time.Second
@@ -201,6 +209,7 @@ func TestAbsenceOfDCDoesNotConfirmFalseSuccess(t *testing.T) {
 
 // The node is lost long before the device acts, and returns just in time to be missed by it.
 func TestLossBeforeTheOrderDoesNotConfirmFalseSuccess(t *testing.T) {
+	parallel(t)
 	c, target := formedWithPreferredPeer(t, 3)
 	c.configure("resources", deviceParameter("pcmk_delay_base", "20s"))
 	c.devicesLie, c.fenceAnswerDelay, c.fenceRuns = true, 10*time.Second, nil
@@ -214,7 +223,8 @@ func TestLossBeforeTheOrderDoesNotConfirmFalseSuccess(t *testing.T) {
 
 // A controller that missed the order must confirm the result too, because it can become the DC.
 func TestNextDCKeepsConfirmationByReturn(t *testing.T) {
-	for _, restarts := range []bool{false, true} {
+	parallel(t)
+	for _, restarts := range variants(t, []bool{false, true}) {
 		t.Run(fmt.Sprint("bystander restarts: ", restarts), func(t *testing.T) {
 			c, target := formedWithPreferredPeer(t, 3)
 			c.fenceAnswerDelay, c.fenceRuns = 20*time.Second, nil
@@ -242,8 +252,9 @@ func TestNextDCKeepsConfirmationByReturn(t *testing.T) {
 }
 
 func TestClientIsToldOfRebootWithoutController(t *testing.T) {
-	for _, boot := range []time.Duration{100 * time.Millisecond, 5 * time.Second} {
-		for _, stopped := range []bool{false, true} {
+	parallel(t)
+	for _, boot := range variants(t, []time.Duration{100 * time.Millisecond, 5 * time.Second}) {
+		for _, stopped := range variants(t, []bool{false, true}) {
 			t.Run(fmt.Sprint("boot in ", boot, ", stopped: ", stopped), func(t *testing.T) {
 				c, target := formedWithPreferredPeer(t, 3)
 				if stopped {
@@ -269,7 +280,8 @@ func TestClientIsToldOfRebootWithoutController(t *testing.T) {
 
 // The device works. The rebooted target joins the majority while the DC is cut off, and then loses its controller.
 func TestTargetWorkedInOtherPartition(t *testing.T) {
-	for seed := range uint64(4) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(4)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			c := newCluster(t, seed, 3+2*int(seed%2), fencedConfig()).bootAndSettle()
 			dc := c.dc()
@@ -293,7 +305,8 @@ func TestTargetWorkedInOtherPartition(t *testing.T) {
 
 // The target of a migration reboots, and migrate_to then delivers r0 to the new boot, which has no controller.
 func TestUnusedTargetOfMigrationIsFencedAgain(t *testing.T) {
-	for failures := range 2 {
+	parallel(t)
+	for failures := range variantsBelow(t, 2) {
 		t.Run(fmt.Sprint("migrate_to fails: ", failures > 0), func(t *testing.T) {
 			const meta = `<meta_attributes id="r0a"><nvpair id="r0a1" name="allow-migrate" value="true"/></meta_attributes>`
 			config := strings.Replace(fencedConfig(), `<operations><op id="r0m"`, meta+`<operations><op id="r0m"`, 1)

@@ -12,6 +12,7 @@ import (
 // administrator removes r0 from the cluster but leaves its service running, and later creates a different resource
 // that is also named r0.
 func TestOldServiceKeepsRunningWhenItsNameIsReused(t *testing.T) {
+	parallel(t)
 	withAndWithout(t, "restart", func(t *testing.T, restart bool) {
 		c := newCluster(t, 2, 3, withAddress(r0OnNode1())).bootAndSettle()
 		n := c.nodes[0]
@@ -46,6 +47,7 @@ func TestOldServiceKeepsRunningWhenItsNameIsReused(t *testing.T) {
 // the service. The exception is a deleted resource that an administrator has refreshed: the cluster must leave its
 // service running.
 func TestDeletedResourceIsStoppedUnlessRefreshed(t *testing.T) {
+	parallel(t)
 	withAndWithout(t, "refresh", func(t *testing.T, refresh bool) {
 		c := newCluster(t, 2, 3, withAddress(r0OnNode1())).bootAndSettle()
 		c.setClusterOption("maintenance-mode", "true")

@@ -12,14 +12,15 @@ import (
 // The first crash interrupts the start of the instance, so a stop is run to roll the start back. The second crash
 // interrupts that stop. The stop itself has been interrupted only once, so it must be repeated.
 func TestExecutorCrashesDuringBothStartAndStopCauseNoFencing(t *testing.T) {
-	for _, tc := range []struct {
+	parallel(t)
+	for _, tc := range variants(t, []struct {
 		name, notify string
 		crashesAgain bool
 	}{
 		{"control without notifications", "notify=false", true},
 		{"control with one crash", "notify=true", false},
 		{"notifications and two crashes", "notify=true", true},
-	} {
+	}) {
 		t.Run(tc.name, func(t *testing.T) {
 			l := layout{resources: cloneXML("ms", statefulXML("cldb"), "promotable=true", tc.notify)}
 			c := newCluster(t, 1, 3, l.config())

@@ -16,7 +16,8 @@ import (
 // after node2's return lacks the vote of the quorum device. That vote usually arrives late, because a ring that
 // contains both nodes forms without waiting for the quorum device.
 func TestNodeCanRunWithoutSBDDisksWhenItsPeerReboots(t *testing.T) {
-	for _, voteIsLate := range []bool{false, true} {
+	parallel(t)
+	for _, voteIsLate := range variants(t, []bool{false, true}) {
 		t.Run(fmt.Sprint("vote is late: ", voteIsLate), func(t *testing.T) {
 			c := newDevicePair(t, sbdPairConfig())
 			c.requestShutdown(1)
@@ -45,6 +46,7 @@ func TestNodeCanRunWithoutSBDDisksWhenItsPeerReboots(t *testing.T) {
 // node1 and node2 briefly formed a quorum without node3. If they did, node1 could have written a poison pill for
 // node3 to the disks.
 func TestNodeNeedsSBDDisksIfAVotingPeerHasNoController(t *testing.T) {
+	parallel(t)
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.requestShutdown(1)
 	c.runFor(3 * time.Minute)

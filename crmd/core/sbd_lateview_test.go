@@ -15,6 +15,7 @@ import (
 // Node2 keeps receiving its own messages in its new ring, but must not conclude from this that
 // it is still in contact with node1.
 func TestBothNodesNeedSBDDisksAfterASplitEvenIfOneNoticesItLate(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 53, 2, strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1))
 	c.twoNode, c.deadDevice = true, "fence"
 	for i, n := range c.nodes {

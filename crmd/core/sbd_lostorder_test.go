@@ -19,7 +19,8 @@ import (
 // its ring. The target has quorum, and therefore keeps running. In the subtest "control", the
 // DC has noticed the split before it receives the fencing request.
 func TestSBDFencingFailsIfTheTargetNeverSawTheFencingCommand(t *testing.T) {
-	for name, wait := range map[string]time.Duration{"control": 2 * time.Second, "order during the split": 0} {
+	parallel(t)
+	for name, wait := range namedVariants(t, map[string]time.Duration{"control": 2 * time.Second, "order during the split": 0}) {
 		t.Run(name, func(t *testing.T) {
 			c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
 			dc := c.dc()

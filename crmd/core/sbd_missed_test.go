@@ -23,11 +23,12 @@ func (n *simNode) reportReturnOf(others ...*simNode) {
 }
 
 func TestNodeNeedsSBDDisksIfAnotherPartitionCouldFenceIt(t *testing.T) {
-	for name, tc := range map[string]struct {
+	parallel(t)
+	for name, tc := range namedVariants(t, map[string]struct {
 		policy      string
 		deviceVotes uint32
 		safe        bool
-	}{"minority": {"stop", 0, true}, "quorum is ignored": {"ignore", 0, false}, "quorum device": {"stop", 2, false}} {
+	}{"minority": {"stop", 0, true}, "quorum is ignored": {"ignore", 0, false}, "quorum device": {"stop", 2, false}}) {
 		t.Run(name, func(t *testing.T) {
 			c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", tc.policy), "lrmd")
 			n := c.nodes[2]
@@ -48,6 +49,7 @@ func TestNodeNeedsSBDDisksIfAnotherPartitionCouldFenceIt(t *testing.T) {
 // poison pill. When the daemon resumes, node3 sees one quorate ring followed directly by another. Node3 could not
 // read the pill without the disks, so its controller must not tell the executor that the disks are unnecessary.
 func TestNodeNeedsSBDDisksAfterUnknowinglyLeavingTheRing(t *testing.T) {
+	parallel(t)
 	c := withSBD(t, fencedConfig(), "lrmd")
 	n := c.nodes[2]
 	c.pinToNode3()

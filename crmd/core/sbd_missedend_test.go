@@ -16,7 +16,8 @@ import (
 // with the configuration on its disk. Node1 has quorum and cannot read the SBD disks, so it survives a poison pill. In
 // the control, node2 has stored the change. The simulation fails the test if r0 runs on two nodes.
 func TestNodeThatMissedTheEndOfTheQuorumPolicyDoesNotTrustItsPoisonPill(t *testing.T) {
-	for name, hasMissed := range map[string]bool{"control": false, "the change is missed": true} {
+	parallel(t)
+	for name, hasMissed := range namedVariants(t, map[string]bool{"control": false, "the change is missed": true}) {
 		t.Run(name, func(t *testing.T) {
 			c := newDevicePair(t, sbdPairConfig()).cluster
 			target, sender := c.nodes[0], c.nodes[1]

@@ -36,7 +36,8 @@ func (c *cluster) runWithoutDisks(n *simNode, d time.Duration) {
 // and starts r0. Node1 has quorum and cannot read the disks, so it must reset itself. The simulation fails the test if
 // r0 runs on two nodes.
 func TestPoisonPillStopsNodeThatMissedAChangeOfTheQuorumPolicy(t *testing.T) {
-	for name, isDown := range map[string]bool{"control": false, "the CIB daemon is down": true} {
+	parallel(t)
+	for name, isDown := range namedVariants(t, map[string]bool{"control": false, "the CIB daemon is down": true}) {
 		t.Run(name, func(t *testing.T) {
 			c := sbdPairWithDevice(t)
 			target := c.nodes[0]
@@ -56,7 +57,8 @@ func TestPoisonPillStopsNodeThatMissedAChangeOfTheQuorumPolicy(t *testing.T) {
 // after a split. The controller of node2 learns of the change just before it learns that it has lost quorum. In the
 // control, it learns of the two events in the opposite order. The simulation fails the test if r0 runs on two nodes.
 func TestQuorumPolicyThatIsSetDuringASplitDoesNotCountAsShared(t *testing.T) {
-	for name, after := range map[string]time.Duration{"control": 1100 * time.Millisecond, "before the quorum view": 990 * time.Millisecond} {
+	parallel(t)
+	for name, after := range namedVariants(t, map[string]time.Duration{"control": 1100 * time.Millisecond, "before the quorum view": 990 * time.Millisecond}) {
 		t.Run(name, func(t *testing.T) {
 			c := sbdPairWithDevice(t)
 			c.split(map[int]int{1: 1})

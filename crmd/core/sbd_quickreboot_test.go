@@ -18,6 +18,7 @@ import (
 // result, because a second fencing could never succeed. A second poison pill would keep the target's controller from
 // starting, but would not reset the target. A fencing fails if its target stays in the ring.
 func TestTwoNodeSBDFencingToleratesFastReboot(t *testing.T) {
+	parallel(t)
 	config := withOption(sbdPairConfig(), "stonith-timeout", "150s")
 	t.Run("quorum is ignored", func(t *testing.T) {
 		c := newCluster(t, 53, 2, withOption(config, "no-quorum-policy", "ignore"))

@@ -16,7 +16,8 @@ import (
 // Otherwise, a disk outage would reset all nodes at once. For comparison, the subtest
 // "control" lowers the timeout.
 func TestNodesCanRunWithoutSBDDisksAfterStonithTimeoutIsRaised(t *testing.T) {
-	for name, timeout := range map[string]string{"control": "30s", "raised": "300s"} {
+	parallel(t)
+	for name, timeout := range namedVariants(t, map[string]string{"control": "30s", "raised": "300s"}) {
 		t.Run(name, func(t *testing.T) {
 			c := withSBD(t, fencedConfig(), "lrmd")
 			c.wantSafeFromFencing(true, true, true)

@@ -23,6 +23,7 @@ func withSlowSBD(t *testing.T) *cluster {
 // target's messaging daemon enters the ring at once, but the target's executor and controller do not start until
 // the pill has expired. A second pill would only delay these two daemons again.
 func TestOnePoisonPillSufficesIfTargetRebootsWithinMsgwait(t *testing.T) {
+	parallel(t)
 	c := withSlowSBD(t)
 	c.crash(2)
 	c.runFor(time.Minute)
@@ -36,6 +37,7 @@ func TestOnePoisonPillSufficesIfTargetRebootsWithinMsgwait(t *testing.T) {
 }
 
 func TestPoisonPillFailsIfTargetNeverLeavesRing(t *testing.T) {
+	parallel(t)
 	c := withSlowSBD(t)
 	c.killCRM(2, time.Hour)
 	if c.runFor(10 * time.Minute); len(c.fenceRuns) < 2 || c.runningOn("r0") != "node3" {

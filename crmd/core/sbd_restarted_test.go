@@ -38,8 +38,9 @@ func (c *cluster) restartBy(how string, i int) {
 // mode. First, node1 shuts down cleanly or is fenced. The controller or the whole cluster stack of node2 then
 // restarts, and node2 finally shuts down. Despite the restart, node2 must still know that node1 is down.
 func TestSBDDoesNotResetLastNodeAfterDaemonRestart(t *testing.T) {
-	for _, peer := range []string{"stopped", "fenced"} {
-		for _, how := range []string{"nothing", "controller", "stack"} {
+	parallel(t)
+	for _, peer := range variants(t, []string{"stopped", "fenced"}) {
+		for _, how := range variants(t, []string{"nothing", "controller", "stack"}) {
 			t.Run(peer+" "+how, func(t *testing.T) {
 				c := newCluster(t, 53, 2, sbdPairConfig())
 				c.twoNode = true
@@ -71,7 +72,8 @@ func TestSBDDoesNotResetLastNodeAfterDaemonRestart(t *testing.T) {
 // node, node3, loses quorum and stops its resources. Node3 must know that its peers are down even if its
 // controller or stack restarted between their shutdowns.
 func TestWatchdogDoesNotResetLastNodeAfterDaemonRestart(t *testing.T) {
-	for _, how := range []string{"nothing", "controller", "stack"} {
+	parallel(t)
+	for _, how := range variants(t, []string{"nothing", "controller", "stack"}) {
 		t.Run(how, func(t *testing.T) {
 			c := armedCluster(t, watchdogConfig())
 			c.modify("resources",
@@ -91,12 +93,13 @@ func TestWatchdogDoesNotResetLastNodeAfterDaemonRestart(t *testing.T) {
 // stopped, rebooted or crashed. If they were not, such a routine event during a disk outage would reset the other
 // nodes.
 func TestSBDDisksStayOptionalAfterPeerLoss(t *testing.T) {
-	for title, event := range map[string]func(c *cluster, i int){
+	parallel(t)
+	for title, event := range namedVariants(t, map[string]func(c *cluster, i int){
 		"stop":   func(c *cluster, i int) { c.stopAndPowerOff(i) },
 		"reboot": func(c *cluster, i int) { c.stopAndPowerOff(i); c.bootWithoutController(i) },
 		"crash":  func(c *cluster, i int) { c.crash(i) },
-	} {
-		for _, size := range []int{2, 3} {
+	}) {
+		for _, size := range variants(t, []int{2, 3}) {
 			t.Run(fmt.Sprint(title, size), func(t *testing.T) {
 				c := withSBD(t, fencedConfig(), "lrmd")
 				if size == 2 {

@@ -13,7 +13,8 @@ import (
 // partition is able to fence the node. This applies even if the node has quorum. If the watcher stopped, the other
 // partition would not know that the watcher was gone, and would still expect a poison pill to reset the node.
 func TestSBDWatcherIsKeptIfAnotherPartitionCanFence(t *testing.T) {
-	for name, size := range map[string]int{"two_node": 2, "quorum is ignored": 3} {
+	parallel(t)
+	for name, size := range namedVariants(t, map[string]int{"two_node": 2, "quorum is ignored": 3}) {
 		t.Run(name, func(t *testing.T) {
 			config := strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1)
 			if size > 2 {
@@ -46,7 +47,8 @@ func TestSBDWatcherIsKeptIfAnotherPartitionCanFence(t *testing.T) {
 // This test checks that both nodes of a two_node cluster let their SBD watchers stop when they shut down in
 // maintenance mode, either together or one after the other.
 func TestShutdownOfBothNodesStopsSBDWatchers(t *testing.T) {
-	for name, pause := range map[string]time.Duration{"together": 0, "in turn": 20 * time.Second} {
+	parallel(t)
+	for name, pause := range namedVariants(t, map[string]time.Duration{"together": 0, "in turn": 20 * time.Second}) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 53, 2, strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1))
 			c.twoNode = true

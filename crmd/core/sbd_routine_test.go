@@ -12,7 +12,8 @@ import (
 // This test checks that a node is still allowed to run without its SBD disks while its peers restart, stop or
 // fail.
 func TestSBDDisksStayOptionalDuringPeerRestarts(t *testing.T) {
-	for name, event := range map[string]func(c *cluster, peer int){
+	parallel(t)
+	for name, event := range namedVariants(t, map[string]func(c *cluster, peer int){
 		"controller crashes": func(c *cluster, peer int) { c.killCRM(peer, 100*time.Millisecond) },
 		"power loss":         func(c *cluster, peer int) { c.crash(peer) },
 		"reboot": func(c *cluster, peer int) {
@@ -25,9 +26,9 @@ func TestSBDDisksStayOptionalDuringPeerRestarts(t *testing.T) {
 			c.nodes[peer].startCRM()
 		},
 		"messaging restarts": func(c *cluster, peer int) { c.killMessaging(peer, 200*time.Millisecond) },
-	} {
-		for _, size := range []int{2, 3} {
-			for peer := range size {
+	}) {
+		for _, size := range variants(t, []int{2, 3}) {
+			for peer := range variantsBelow(t, size) {
 				t.Run(fmt.Sprint(name, " ", size, " ", peer), func(t *testing.T) {
 					c := withSBD(t, fencedConfig(), "lrmd")
 					if size == 2 {
@@ -51,7 +52,8 @@ func TestSBDDisksStayOptionalDuringPeerRestarts(t *testing.T) {
 // This test checks that the controller notices when the executor begins to watch SBD disks, even though no SBD
 // fence device is configured yet.
 func TestControllerNoticesNewSBDWatcher(t *testing.T) {
-	for name, restart := range map[string]bool{"control with a new controller": true, "only the executor restarts": false} {
+	parallel(t)
+	for name, restart := range namedVariants(t, map[string]bool{"control with a new controller": true, "only the executor restarts": false}) {
 		t.Run(name, func(t *testing.T) {
 			c := formedCluster(t, 22, fencedConfig())
 			c.runFor(time.Minute)
@@ -70,7 +72,8 @@ func TestControllerNoticesNewSBDWatcher(t *testing.T) {
 // This test checks that an isolated node keeps its watchdog armed when its cluster stack stops, if a resource
 // might be migrating to the node.
 func TestWatchdogStaysArmedIfAResourceMightBeMigratingToTheNode(t *testing.T) {
-	for name, restart := range map[string]bool{"control": false, "controller restarts": true} {
+	parallel(t)
+	for name, restart := range namedVariants(t, map[string]bool{"control": false, "controller restarts": true}) {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithIdleNode3(t, "true")
 			c.split(map[int]int{2: 1})
@@ -89,7 +92,8 @@ func TestWatchdogStaysArmedIfAResourceMightBeMigratingToTheNode(t *testing.T) {
 // This test checks that the watchdog does not reset the idle node3 when its controller restarts after all other
 // nodes have shut down cleanly.
 func TestLastNodeOfTheClusterCanRestartItsControllerWithoutAReset(t *testing.T) {
-	for _, allowMigrate := range []string{"false", "true"} {
+	parallel(t)
+	for _, allowMigrate := range variants(t, []string{"false", "true"}) {
 		t.Run("allow-migrate="+allowMigrate, func(t *testing.T) {
 			c := clusterWithIdleNode3(t, allowMigrate)
 			for i := range 2 {

@@ -12,13 +12,14 @@ import (
 // This test checks that a poison pill counts only if it was written to the SBD slot that the target reads. The SBD
 // agent cannot be trusted here, because it reports success even if it has written to another slot.
 func TestPoisonPillFailsIfTargetWatchesDifferentSlot(t *testing.T) {
+	parallel(t)
 	const other = "node3.example.org"
 	device := func(id, name, value string) string {
 		return fmt.Sprintf(`<primitive id="%s" class="stonith" type="fence_sbd"><instance_attributes id="%[1]s-i">
 <nvpair id="%[1]s-1" name="%s" value="%s"/></instance_attributes></primitive>`, id, name, value)
 	}
 	listed, mapped := device("a", "pcmk_host_list", "node1 node2 node3"), device("b", "pcmk_host_map", "node3:"+other)
-	for name, test := range map[string]struct {
+	for name, test := range namedVariants(t, map[string]struct {
 		devices, watched string
 		fenced           bool
 	}{
@@ -29,7 +30,7 @@ func TestPoisonPillFailsIfTargetWatchesDifferentSlot(t *testing.T) {
 		"devices disagree":      {listed + mapped, other, false},
 		"device of other nodes": {device("a", "pcmk_host_list", "node1 node2") + mapped, other, true},
 		"fixed plug":            {device("a", "plug", "node1"), "node3", false},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := withSBD(t, withOption(fmt.Sprintf(head, "true", test.devices), "no-quorum-policy", "freeze"), "lrmd")
 			c.nodes[2].sbd.slot = test.watched

@@ -54,7 +54,8 @@ func (c *cluster) wantSafeFromFencing(want ...bool) {
 }
 
 func TestPoisonPillRequiresSBDWatcherOnTarget(t *testing.T) {
-	for watcher, readiness := range map[string]string{"sbd": "last proven", "": "does not watch the SBD disks"} {
+	parallel(t)
+	for watcher, readiness := range namedVariants(t, map[string]string{"sbd": "last proven", "": "does not watch the SBD disks"}) {
 		c := withSBD(t, fencedConfig(), watcher)
 		c.wantReadiness(readiness)
 		have := options.Read(c.dc().root, c.time().Wall).Bool("have-watchdog")
@@ -66,7 +67,8 @@ func TestPoisonPillRequiresSBDWatcherOnTarget(t *testing.T) {
 }
 
 func TestSBDDisksAreRequiredDuringPartition(t *testing.T) {
-	for policy, majority := range map[string]bool{"freeze": true, "ignore": false} {
+	parallel(t)
+	for policy, majority := range namedVariants(t, map[string]bool{"freeze": true, "ignore": false}) {
 		c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", policy), "lrmd")
 		c.wantSafeFromFencing(true, true, true)
 		c.deadDevice = "fence"
@@ -77,6 +79,7 @@ func TestSBDDisksAreRequiredDuringPartition(t *testing.T) {
 }
 
 func TestSBDDisksAreRequiredAfterPartitionHeals(t *testing.T) {
+	parallel(t)
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.deadDevice = "fence"
 	c.split(map[int]int{2: 1})
@@ -89,9 +92,10 @@ func TestSBDDisksAreRequiredAfterPartitionHeals(t *testing.T) {
 }
 
 func TestWatchdogFencingRespectsHostList(t *testing.T) {
+	parallel(t)
 	config := withOption(fmt.Sprintf(head, "true", `<primitive id="watchdog" class="stonith" type="fence_watchdog"><instance_attributes id="w">
 <nvpair id="w1" name="pcmk_host_list" value="node1 node2"/></instance_attributes></primitive>`), "stonith-watchdog-timeout", "10s")
-	for lost, listed := range []bool{true, true, false} {
+	for lost, listed := range variants(t, []bool{true, true, false}) {
 		c := formedCluster(t, 22, config)
 		c.runFor(5 * time.Second)
 		c.crash(lost)

@@ -16,7 +16,8 @@ import (
 // poison pill would not reset the node. The fencing would count as successful, but the migrated resource would
 // keep running.
 func TestSBDWatcherKeepsRunningIfAResourceMightBeMigratingToTheNode(t *testing.T) {
-	for name, tt := range map[string]struct {
+	parallel(t)
+	for name, tt := range namedVariants(t, map[string]struct {
 		size                  int
 		allowMigrate          string
 		isolated, wantRelease bool
@@ -26,7 +27,7 @@ func TestSBDWatcherKeepsRunningIfAResourceMightBeMigratingToTheNode(t *testing.T
 		"without quorum":      {size: 3, allowMigrate: "true", isolated: true},
 		"two_node, connected": {size: 2, allowMigrate: "true", wantRelease: true},
 		"two_node, isolated":  {size: 2, allowMigrate: "true", isolated: true},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := sbdClusterWithIdleNode2(t, tt.size, tt.allowMigrate)
 			n := c.nodes[1]
@@ -48,7 +49,8 @@ func TestSBDWatcherKeepsRunningIfAResourceMightBeMigratingToTheNode(t *testing.T
 }
 
 func TestLastNodeStopsSBDWatcherAtClusterShutdown(t *testing.T) {
-	for _, size := range []int{2, 3} {
+	parallel(t)
+	for _, size := range variants(t, []int{2, 3}) {
 		c := sbdClusterWithIdleNode2(t, size, "true")
 		for _, n := range c.nodes {
 			n.shutDown()
@@ -64,6 +66,7 @@ func TestLastNodeStopsSBDWatcherAtClusterShutdown(t *testing.T) {
 // This test checks that a node stops its SBD watcher at shutdown if the node has not had quorum at any time after
 // it booted. The watcher is unnecessary, because no resource can be migrating to such a node.
 func TestShutdownStopsSBDWatcherIfNodeNeverHadQuorum(t *testing.T) {
+	parallel(t)
 	c := sbdClusterWithIdleNode2(t, 3, "true")
 	n := c.nodes[1]
 	stored := n.root
@@ -100,6 +103,7 @@ func sbdClusterWithIdleNode2(t *testing.T, size int, allowMigrate string) *clust
 // the command to run the fence device. Even so, the new controller must not tell the executor that the disks are
 // unnecessary.
 func TestNodeNeedsSBDDisksWhileItsFencingIsPending(t *testing.T) {
+	parallel(t)
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.
 	c.runFor(3 * time.Minute)

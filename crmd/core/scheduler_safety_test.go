@@ -12,6 +12,7 @@ import (
 func (c *cluster) nodeRunning(rsc string) *simNode { return c.nodes[c.runningOn(rsc)[4]-'1'] }
 
 func TestResourceIsRecoveredWhenMigrationTargetShutsDown(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 1, 3, strings.Replace(fencedConfig(), `<operations><op id="r2m"`,
 		`<meta_attributes id="r2a"><nvpair id="r2a1" name="allow-migrate" value="true"/></meta_attributes>
 		<operations><op id="r2m"`, 1))
@@ -39,6 +40,7 @@ func TestResourceIsRecoveredWhenMigrationTargetShutsDown(t *testing.T) {
 }
 
 func TestResourceWithInfinitePriorityWaitsForFencing(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 4, strings.Replace(fencedConfig(), `<operations><op id="r0m"`,
 		`<meta_attributes id="p"><nvpair id="p1" name="priority" value="INFINITY"/></meta_attributes>
 		<operations><op id="r0m"`, 1))
@@ -50,6 +52,7 @@ func TestResourceWithInfinitePriorityWaitsForFencing(t *testing.T) {
 }
 
 func TestMonitorFailureIsCountedAfterClockJump(t *testing.T) {
+	parallel(t)
 	defer func(was time.Time) { epoch = was }(epoch)
 	c := formedCluster(t, 9, fencedConfig())
 	c.runFor(time.Minute)
@@ -59,6 +62,7 @@ func TestMonitorFailureIsCountedAfterClockJump(t *testing.T) {
 }
 
 func TestResourceRecoversIfARemoteNodeAndItsConnectionHostBothCrash(t *testing.T) {
+	parallel(t)
 	c, far := formedWithRemotes(t, 1, reconnects)
 	holder := c.nodes[c.holderOf(far)]
 	c.modify("constraints", `<rsc_location id="l0" node="`+holder.name+`"/>`)
@@ -69,6 +73,7 @@ func TestResourceRecoversIfARemoteNodeAndItsConnectionHostBothCrash(t *testing.T
 }
 
 func TestRemoteNodeIsNotFencedNeedlessly(t *testing.T) {
+	parallel(t)
 	check := func(c *cluster, most int) {
 		c.runFor(5 * time.Minute)
 		if c.fenced["far"] > most {

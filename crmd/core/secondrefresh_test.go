@@ -13,17 +13,18 @@ import (
 // stops of two dependent resources. During that wait, r0 is refreshed. Some subtests then refresh r0 again or
 // restart the executor.
 func TestRefreshDoesNotCancelPendingRestart(t *testing.T) {
+	parallel(t)
 	state := func(value string) string {
 		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`
 	}
-	for name, tc := range map[string]struct {
+	for name, tc := range namedVariants(t, map[string]struct {
 		then  func(*cluster)
 		stops int
 	}{
 		"one refresh":      {func(*cluster) {}, 1},
 		"two refreshes":    {func(c *cluster) { c.startRefresh("r0") }, 1},
 		"executor restart": {func(c *cluster) { c.killExecutor(2) }, 1},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			config := strings.Replace(fencedConfig(), `<operations><op id="r0m"`, state("old")+`<operations><op id="r0m"`, 1)
 			c := newCluster(t, 2, 3, preferNode(preferNode(config, "node3", "r0"), "node1", "r1")).bootAndSettle()

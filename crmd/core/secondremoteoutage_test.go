@@ -13,7 +13,8 @@ import (
 // fence it, so that a later failure of r0 is recovered. The subtest "fault" adds an earlier outage while the
 // connection is unmanaged. That outage makes the monitor fail once and then succeed again.
 func TestSecondOutageOfRemoteNodeIsNoticed(t *testing.T) {
-	for title, first := range map[string]time.Duration{"control": 0, "fault": 150 * time.Second} {
+	parallel(t)
+	for title, first := range namedVariants(t, map[string]time.Duration{"control": 0, "fault": 150 * time.Second}) {
 		t.Run(title, func(t *testing.T) {
 			c := withEditedRemotes(t, `interval="20s" timeout="10s"`, `interval="120s" timeout="10s"`)
 			far := c.remote("far")
@@ -41,7 +42,8 @@ func TestSecondOutageOfRemoteNodeIsNoticed(t *testing.T) {
 // timeouts. The guest's container was unmanaged during the first outage. After the second outage, a failure of r1
 // in the guest must still be recovered.
 func TestSecondOutageOfGuestNodeIsNoticed(t *testing.T) {
-	for title, first := range map[string]time.Duration{"control": 0, "fault": 100 * time.Second} {
+	parallel(t)
+	for title, first := range namedVariants(t, map[string]time.Duration{"control": 0, "fault": 100 * time.Second}) {
 		t.Run(title, func(t *testing.T) {
 			c := withEditedRemotes(t)
 			inner := c.remote("inner")

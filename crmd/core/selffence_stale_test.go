@@ -15,7 +15,8 @@ import (
 // run the fence device, does not see this record because its CIB daemon is dead or hung. Node3 must not count as
 // fenced. The simulation also fails the test if r0 runs on two nodes.
 func TestNodeWithAnOutdatedCIBDoesNotAssumeTheTargetWillSelfFence(t *testing.T) {
-	for name, dies := range map[string]bool{"dies": true, "hangs": false} {
+	parallel(t)
+	for name, dies := range namedVariants(t, map[string]bool{"dies": true, "hangs": false}) {
 		t.Run(name, func(t *testing.T) {
 			forEachMethod(t, func(c *cluster) {
 				runner := c.nodes[0]

@@ -16,11 +16,12 @@ import (
 // Reporting success would be dangerous, because the client might rely on the reset. If the target has crashed
 // instead of stopping its stack, the request must succeed.
 func TestWatchdogAndSBDCannotFenceStoppedNode(t *testing.T) {
-	for method, start := range map[string]func(*testing.T) *cluster{
+	parallel(t)
+	for method, start := range namedVariants(t, map[string]func(*testing.T) *cluster{
 		"watchdog": func(t *testing.T) *cluster { return clusterWithResourcesOnNode1(t, watchdogConfig()) },
 		"SBD":      func(t *testing.T) *cluster { return sbdClusterWithIdleNode2(t, 3, "false") },
-	} {
-		for end, isStopped := range map[string]bool{"crashed": false, "stopped": true} {
+	}) {
+		for end, isStopped := range namedVariants(t, map[string]bool{"crashed": false, "stopped": true}) {
 			t.Run(method+" "+end, func(t *testing.T) {
 				c := start(t)
 				if isStopped {

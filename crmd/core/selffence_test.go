@@ -17,12 +17,16 @@ import (
 // forEachMethod runs a test twice: once with watchdog fencing and once with SBD fencing. Both clusters use
 // no-quorum-policy=freeze, so a node that loses quorum keeps its resources running.
 func forEachMethod(t *testing.T, test func(c *cluster)) {
-	t.Run("watchdog", func(t *testing.T) {
-		test(armedCluster(t, withOption(watchdogConfig(), "no-quorum-policy", "freeze")))
-	})
-	t.Run("sbd", func(t *testing.T) {
-		test(withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd"))
-	})
+	for name, form := range namedVariants(t, map[string]func(*testing.T) *cluster{
+		"watchdog": func(t *testing.T) *cluster {
+			return armedCluster(t, withOption(watchdogConfig(), "no-quorum-policy", "freeze"))
+		},
+		"sbd": func(t *testing.T) *cluster {
+			return withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
+		},
+	}) {
+		t.Run(name, func(t *testing.T) { test(form(t)) })
+	}
 }
 
 // coldStartWithoutNode3 isolates node3, and reboots node1 and node2. The two nodes start with the configuration
@@ -50,6 +54,7 @@ func (c *cluster) wantNode3NotFenced() {
 }
 
 func TestAbsentNodeIsNotFencedByNewlyEnabledWatchdog(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 41, withOption(fencedConfig(), "no-quorum-policy", "freeze"))
 	c.fenceOK = func(string) bool { return false }
 	c.pinToNode3()
@@ -60,6 +65,7 @@ func TestAbsentNodeIsNotFencedByNewlyEnabledWatchdog(t *testing.T) {
 }
 
 func TestAbsentNodeIsNotFencedByNewlyEnabledSBD(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 42, withOption(fencedConfig(), "no-quorum-policy", "freeze"))
 	c.deadDevice = "fence"
 	c.pinToNode3()
@@ -72,6 +78,7 @@ func TestAbsentNodeIsNotFencedByNewlyEnabledSBD(t *testing.T) {
 }
 
 func TestAbsentNodeIsNotFencedByReenabledWatchdog(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, withOption(watchdogConfig(), "no-quorum-policy", "freeze"))
 	c.pinToNode3()
 	c.nodes[0].changeOption("stonith-watchdog-timeout", "0")
@@ -82,6 +89,7 @@ func TestAbsentNodeIsNotFencedByReenabledWatchdog(t *testing.T) {
 }
 
 func TestColdStartSucceedsWithOneDeadNode(t *testing.T) {
+	parallel(t)
 	forEachMethod(t, func(c *cluster) {
 		c.crash(2)
 		c.coldStartWithoutNode3()
@@ -92,6 +100,7 @@ func TestColdStartSucceedsWithOneDeadNode(t *testing.T) {
 // This test checks that node1 and node2 start the resources after a cold start without node3. Node3 had shut down
 // cleanly before watchdog fencing was enabled.
 func TestColdStartSucceedsWhileCleanlyStoppedNodeIsAbsent(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 44, fencedConfig())
 	c.fenceOK = func(string) bool { return false }
 	c.requestShutdown(2)
@@ -107,6 +116,7 @@ func TestColdStartSucceedsWhileCleanlyStoppedNodeIsAbsent(t *testing.T) {
 // Before the cold start, node3 shuts down in maintenance mode. Node3 therefore leaves its resources running and
 // turns off its self-fencing.
 func TestColdStartDoesNotAssumeANodeWithSelfFencingOffHasReset(t *testing.T) {
+	parallel(t)
 	forEachMethod(t, func(c *cluster) {
 		c.pinToNode3()
 		c.nodes[0].changeOption("maintenance-mode", "true")
@@ -125,6 +135,7 @@ func TestColdStartDoesNotAssumeANodeWithSelfFencingOffHasReset(t *testing.T) {
 // that it will not fence itself, but the write is never acknowledged. The watchdog or SBD watcher must therefore
 // stay active.
 func TestSelfFencingStaysArmedUntilCIBWriteIsAcknowledged(t *testing.T) {
+	parallel(t)
 	forEachMethod(t, func(c *cluster) {
 		c.pinToNode3()
 		n := c.nodes[2]
@@ -145,6 +156,7 @@ func TestSelfFencingStaysArmedUntilCIBWriteIsAcknowledged(t *testing.T) {
 }
 
 func TestClusterShutdownInMaintenanceModeCausesNoReset(t *testing.T) {
+	parallel(t)
 	forEachMethod(t, func(c *cluster) {
 		c.nodes[0].changeOption("maintenance-mode", "true")
 		c.runFor(5 * time.Second)
@@ -161,6 +173,7 @@ func TestClusterShutdownInMaintenanceModeCausesNoReset(t *testing.T) {
 }
 
 func TestLastNodeStopsSBDWatcherInMaintenanceMode(t *testing.T) {
+	parallel(t)
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.pinToNode3()
 	c.nodes[0].changeOption("maintenance-mode", "true")
@@ -178,6 +191,7 @@ func TestLastNodeStopsSBDWatcherInMaintenanceMode(t *testing.T) {
 // This test checks that node3 starts no resources while the CIB wrongly says that node3 has a watchdog. Node3
 // reboots and comes back without its watchdog. It must correct the CIB before it starts any resource.
 func TestNodeReportsMissingWatchdogBeforeStartingResources(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
 	c.crash(2)
@@ -195,6 +209,7 @@ func TestNodeReportsMissingWatchdogBeforeStartingResources(t *testing.T) {
 // This test checks that an SBD fencing does not count as successful if the target stops watching the SBD disks
 // while the poison pill is being sent. The target might never read the pill.
 func TestPoisonPillFailsIfTargetStopsWatchingDisks(t *testing.T) {
+	parallel(t)
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
 	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.
 	c.runFor(5 * time.Second)

@@ -36,7 +36,8 @@ func omitAbsentNodes(v *messaging.QuorumView) {
 // mode, and records in the CIB that it has stopped watching the disks. The other nodes then go through a cold
 // start without node3.
 func TestSBDFencingFailsWithoutAWatcherEvenIfTheTargetNameIsUnknown(t *testing.T) {
-	for name, edit := range map[string]viewEdit{"no names": omitAbsentNames, "no nodelist": omitAbsentNodes} {
+	parallel(t)
+	for name, edit := range namedVariants(t, map[string]viewEdit{"no names": omitAbsentNames, "no nodelist": omitAbsentNodes}) {
 		t.Run(name, func(t *testing.T) {
 			c := withSBD(t, fencedConfig(), "lrmd")
 			c.pinToNode3()
@@ -54,6 +55,7 @@ func TestSBDFencingFailsWithoutAWatcherEvenIfTheTargetNameIsUnknown(t *testing.T
 }
 
 func TestColdStartSucceedsIfTheNameOfTheDeadNodeIsUnknown(t *testing.T) {
+	parallel(t)
 	forEachMethod(t, func(c *cluster) {
 		c.crash(2)
 		c.editView = omitAbsentNames
@@ -63,6 +65,7 @@ func TestColdStartSucceedsIfTheNameOfTheDeadNodeIsUnknown(t *testing.T) {
 }
 
 func TestSBDFencingAllowsColdStartWithoutNodelist(t *testing.T) {
+	parallel(t)
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.crash(2)
 	c.editView = omitAbsentNodes
@@ -74,6 +77,7 @@ func TestSBDFencingAllowsColdStartWithoutNodelist(t *testing.T) {
 // disks. Each node still has quorum, and might send a poison pill to its peer. The cluster has no nodelist, so the
 // quorum view does not even show that the peer is missing.
 func TestSplitWithoutNodelistMakesSBDDisksMandatory(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 54, 2, strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1))
 	c.twoNode = true
 	c.editView = omitAbsentNodes
@@ -93,6 +97,7 @@ func TestSplitWithoutNodelistMakesSBDDisksMandatory(t *testing.T) {
 // is isolated, and its controller then restarts. The cluster has no nodelist, so the new controller sees no other
 // nodes in the quorum view. The other nodes still exist, however, and rely on the reset of node3.
 func TestWatchdogResetsIsolatedNodeWithoutNodelist(t *testing.T) {
+	parallel(t)
 	c := clusterWithIdleNode3(t, "true")
 	c.editView = omitAbsentNodes
 	c.split(map[int]int{2: 1})

@@ -15,6 +15,7 @@ import (
 // target, node3, does not watch the SBD disks. The SBD fence device runs on a node whose CIB daemon hangs. That
 // node therefore does not see the CIB change that enables fencing.
 func TestSenderOfPoisonPillDoesNotTrustOutdatedCIB(t *testing.T) {
+	parallel(t)
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
 	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.
 	c.runFor(5 * time.Second)
@@ -35,6 +36,7 @@ func TestSenderOfPoisonPillDoesNotTrustOutdatedCIB(t *testing.T) {
 // device that node3 does not know. Here the SBD device is new, and node3 has not learned of it because node3's CIB
 // daemon hangs.
 func TestFencingTargetNeedsSBDDisksDespiteOutdatedCIB(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 55, 3, strings.Replace(unfencedConfig(), `value="false"`, `value="true"`, 1))
 	for i, n := range c.nodes {
 		n.sbd.watcher = "lrmd"
@@ -62,6 +64,7 @@ func TestFencingTargetNeedsSBDDisksDespiteOutdatedCIB(t *testing.T) {
 // cluster stack of node3 is then started and stopped again. The watchdog must stay armed, because the other nodes still
 // rely on it. The simulation fails the test if r0 runs on two nodes.
 func TestWatchdogStaysArmedIfPeersMissedTheRequestToDisarmIt(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, withOption(fencedConfig(), "stonith-watchdog-timeout", "60s"))
 	c.fenceOK = func(string) bool { return false }
 	c.pinToNode3()
@@ -87,6 +90,7 @@ func TestWatchdogStaysArmedIfPeersMissedTheRequestToDisarmIt(t *testing.T) {
 // This test checks that node3 keeps its SBD watcher running at shutdown if node3 is isolated and runs an unmanaged
 // resource. That must hold even if node3's controller has restarted since node3 became isolated.
 func TestIsolatedNodeKeepsSBDWatcherAfterControllerRestart(t *testing.T) {
+	parallel(t)
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.pinToNode3()
 	c.setMeta("r0", "is-managed", "false")
@@ -110,7 +114,8 @@ func TestIsolatedNodeKeepsSBDWatcherAfterControllerRestart(t *testing.T) {
 // switches those nodes off and confirms that they are down, which leaves the missing watcher as the only obstacle. In
 // the control case, node3 has a watcher and starts the resource.
 func TestIsolatedNodeStartsNothingWithoutSBDWatcher(t *testing.T) {
-	for _, tc := range []struct{ watcher, host string }{{"", ""}, {"lrmd", "node3"}} {
+	parallel(t)
+	for _, tc := range variants(t, []struct{ watcher, host string }{{"", ""}, {"lrmd", "node3"}}) {
 		c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "ignore"), "lrmd")
 		n := c.nodes[2]
 		stored := n.root

@@ -23,7 +23,8 @@ func (n *simNode) shutDownCutOff() {
 // constraint is "start r2, then promote dbs". The demotion of the promoted instance of dbs fails, so the instance
 // counts as promoted until it has stopped. The cluster must therefore stop the instance before it stops r2.
 func TestPrerequisiteStopsLastAfterFailedDemotion(t *testing.T) {
-	for name, shutDown := range map[string]func(*simNode){"with a DC": (*simNode).shutDown, "without a DC": (*simNode).shutDownCutOff} {
+	parallel(t)
+	for name, shutDown := range namedVariants(t, map[string]func(*simNode){"with a DC": (*simNode).shutDown, "without a DC": (*simNode).shutDownCutOff}) {
 		t.Run(name, func(t *testing.T) {
 			config := strings.Replace(withPromotable(fencedConfig(), ""), `<constraints/>`, `<constraints>
 				<rsc_order id="o9" first="r2" first-action="start" then="dbs" then-action="promote"/>

@@ -50,6 +50,7 @@ func (c *cluster) awaitAgent(n *simNode, rsc, action string, within time.Duratio
 }
 
 func TestFencedNodeStopsARefreshedResourceWithItsParameters(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, withAddress(preferNode(withStorageFencing(fencedConfig()), "node3", "r0")))
 	c.bootAndSettle().startRefresh("")
 	c.runFor(time.Minute)
@@ -61,7 +62,8 @@ func TestFencedNodeStopsARefreshedResourceWithItsParameters(t *testing.T) {
 }
 
 func TestFencedHostStopsResourcesInAGuestBeforeTheGuestItself(t *testing.T) {
-	for name, fails := range map[string]bool{"stop succeeds": false, "stop fails": true} {
+	parallel(t)
+	for name, fails := range namedVariants(t, map[string]bool{"stop succeeds": false, "stop fails": true}) {
 		t.Run(name, func(t *testing.T) {
 			c, _ := formedWithRemotes(t, 1, "")
 			c.devicesLie = true // The host keeps running after its fencing.

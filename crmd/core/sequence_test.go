@@ -9,6 +9,7 @@ import (
 )
 
 func TestMonitorFailureIsRecoveredAfterControllerRestart(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 1, fencedConfig())
 	c.killCRM(c.nodeRunning("r0").i, 100*time.Millisecond)
 	c.runFor(5 * time.Second)
@@ -17,6 +18,7 @@ func TestMonitorFailureIsRecoveredAfterControllerRestart(t *testing.T) {
 }
 
 func TestLostRemoteNodeIsFencedAfterControllerRestart(t *testing.T) {
+	parallel(t)
 	c, far := formedWithRemotes(t, 1, "")
 	c.killCRM(c.holderOf(far), 100*time.Millisecond)
 	c.runFor(5 * time.Second)

@@ -41,6 +41,7 @@ func (c *cluster) withServices() {
 }
 
 func TestRandomFaultsNeverViolateRolesOrOrderConstraints(t *testing.T) {
+	parallel(t)
 	forEachSeed(t, *simSeeds/6, randomServices)
 }
 
@@ -72,6 +73,7 @@ func randomServices(t *testing.T, seed uint64) {
 }
 
 func TestCleanupClearsFailedMigration(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 1, 3, "")
 	c.withServices()
 	for i, n := range c.nodes {

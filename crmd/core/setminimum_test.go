@@ -11,13 +11,14 @@ import (
 // This test checks that clone-min also applies to order constraints that use resource sets. The option specifies
 // how many instances of a clone must run before the resources that are ordered after the clone may start.
 func TestCloneMinAppliesToResourceSets(t *testing.T) {
-	for name, order := range map[string]string{
+	parallel(t)
+	for name, order := range namedVariants(t, map[string]string{
 		"control": orderXML("stores", "app"),
 		"one set": `<rsc_order id="order"><resource_set id="both">
 <resource_ref id="stores"/><resource_ref id="app"/></resource_set></rsc_order>`,
 		"two sets": `<rsc_order id="order"><resource_set id="first"><resource_ref id="stores"/></resource_set>
 <resource_set id="then"><resource_ref id="app"/></resource_set></rsc_order>`,
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			l := layout{
 				resources:   cloneXML("stores", plainXML("clstore"), "clone-min=2") + plainXML("app"),

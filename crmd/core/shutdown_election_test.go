@@ -15,7 +15,8 @@ import (
 // in progress at exactly that moment. In the subtest "control", the controller is killed slightly earlier, so the
 // election is over by then.
 func TestShutdownDuringElectionHonorsOrderAcrossNodes(t *testing.T) {
-	for name, after := range map[string]time.Duration{"control": 4900 * time.Millisecond, "election at 5s": 4996 * time.Millisecond} {
+	parallel(t)
+	for name, after := range namedVariants(t, map[string]time.Duration{"control": 4900 * time.Millisecond, "election at 5s": 4996 * time.Millisecond}) {
 		t.Run(name, func(t *testing.T) {
 			config := strings.Replace(r0OnNode1(), "</constraints>", `<rsc_order id="o9" first="r0" then="r1"/></constraints>`, 1)
 			c := newCluster(t, 2, 3, config).bootAndSettle()

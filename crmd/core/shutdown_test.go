@@ -14,6 +14,7 @@ import (
 )
 
 func TestShutdownLeavesNoUnprobedResourceRunning(t *testing.T) {
+	parallel(t)
 	restart := func(c *cluster, nodes ...*simNode) {
 		for _, n := range nodes {
 			c.killCRM(n.i, time.Hour)
@@ -24,7 +25,7 @@ func TestShutdownLeavesNoUnprobedResourceRunning(t *testing.T) {
 			n.startCRM()
 		}
 	}
-	for name, forget := range map[string]func(*cluster){
+	for name, forget := range namedVariants(t, map[string]func(*cluster){
 		"refresh":    func(c *cluster) { c.startRefresh("") },
 		"one stack":  func(c *cluster) { restart(c, c.nodes[2]) },
 		"all stacks": func(c *cluster) { restart(c, c.nodes...) },
@@ -36,8 +37,8 @@ func TestShutdownLeavesNoUnprobedResourceRunning(t *testing.T) {
 			c.check.start("r0", "node3")
 			c.startRefresh("r0")
 		},
-	} {
-		for _, after := range []time.Duration{0, 20 * time.Millisecond, time.Second} {
+	}) {
+		for _, after := range variants(t, []time.Duration{0, 20 * time.Millisecond, time.Second}) {
 			t.Run(fmt.Sprint(name, " ", after), func(t *testing.T) {
 				c := formedCluster(t, 3, preferNode(fencedConfig(), "node3", "r0"))
 				c.slow["r0 monitor"] = 3 * time.Second
@@ -56,6 +57,7 @@ func TestShutdownLeavesNoUnprobedResourceRunning(t *testing.T) {
 }
 
 func TestLossOfTicketStateStopsResourcesWithoutFencing(t *testing.T) {
+	parallel(t)
 	for name, lost := range map[string]bool{"revoked": false, "lost": true} {
 		t.Run(name, func(t *testing.T) {
 			c := formedCluster(t, 1, preferNode(fencedConfig(), "node3", "r0"))
@@ -82,7 +84,8 @@ func TestLossOfTicketStateStopsResourcesWithoutFencing(t *testing.T) {
 }
 
 func TestAbandonedMigrationStopsTheResourceOnTheRemoteTarget(t *testing.T) {
-	for _, name := range []string{"far", "inner"} {
+	parallel(t)
+	for _, name := range variants(t, []string{"far", "inner"}) {
 		t.Run(name, func(t *testing.T) {
 			c, _ := formedWithRemotes(t, 1, "")
 			c.modify("resources", `<primitive id="r2"><meta_attributes id="r2a">

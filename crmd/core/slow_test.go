@@ -25,6 +25,7 @@ func unchanged(config string) string { return config }
 // This test checks that node3 still knows that it runs r1 after its controller has restarted. Before the restart,
 // an administrator refreshes r1 while r1 is starting.
 func TestRestartedControllerRemembersAResourceRefreshedWhileStarting(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 5, withFastMonitors(preferNode(fencedConfig(), "node3", "r1")))
 	n := c.nodes[2]
 	c.slow["r1 start"] = 5 * time.Second
@@ -42,6 +43,7 @@ func TestRestartedControllerRemembersAResourceRefreshedWhileStarting(t *testing.
 }
 
 func TestDemotionWaitsForProbesOfDependents(t *testing.T) {
+	parallel(t)
 	c := formedWithServices(t, 3, unchanged)
 	c.slow["r0 monitor"], c.slow["r1 monitor"] = 5*time.Second, 5*time.Second
 	c.startRefresh("r0")
@@ -55,6 +57,7 @@ func TestDemotionWaitsForProbesOfDependents(t *testing.T) {
 }
 
 func TestRefreshDoesNotRestartDependentsOfPromotedInstance(t *testing.T) {
+	parallel(t)
 	c := formedWithServices(t, 3, func(config string) string { return withOption(config, "batch-limit", "4") })
 	c.slow["db monitor"] = 3 * time.Second
 	starts := c.check.starts
@@ -68,6 +71,7 @@ func TestRefreshDoesNotRestartDependentsOfPromotedInstance(t *testing.T) {
 // This test checks that no node is fenced when random changes interrupt operations that take several seconds. The
 // changes are moving a resource, refreshing resources and killing a daemon.
 func TestRandomChangesDuringSlowOperationsCauseNoFencing(t *testing.T) {
+	parallel(t)
 	forEachSeed(t, *simSeeds/6, func(t *testing.T, seed uint64) {
 		c := formedWithServices(t, seed, func(config string) string {
 			if seed%2 == 0 {

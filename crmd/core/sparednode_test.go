@@ -14,7 +14,8 @@ import (
 // crash, and only the DC keeps running. The test makes every attempt to fence the DC fail. One of the crashed
 // nodes then boots. That node must not be fenced, even though the resource of the fence device moves to it.
 func TestInquorateDCDoesNotFenceReturningNode(t *testing.T) {
-	for _, policy := range []string{"stop", "suicide"} {
+	parallel(t)
+	for _, policy := range variants(t, []string{"stop", "suicide"}) {
 		t.Run(policy, func(t *testing.T) {
 			c := newCluster(t, 1, 5, withOption(fencedConfig(), "no-quorum-policy", policy)).bootAndSettle()
 			dc := c.dc()
@@ -36,7 +37,8 @@ func TestInquorateDCDoesNotFenceReturningNode(t *testing.T) {
 // This test checks that a resource with requires=quorum does not start on a node that joins a partition without
 // quorum. The node shuts down cleanly, the cluster splits, and the node then boots on the minority side.
 func TestNodeStartsNothingAfterJoiningMinority(t *testing.T) {
-	for _, policy := range []string{"stop", "suicide"} {
+	parallel(t)
+	for _, policy := range variants(t, []string{"stop", "suicide"}) {
 		t.Run(policy, func(t *testing.T) {
 			c := newCluster(t, 1, 5, withOption(fencedConfig(), "no-quorum-policy", policy)).bootAndSettle()
 			dc := c.dc()

@@ -18,6 +18,7 @@ import (
 // failed. The node rejoins, and the fence device then reports success. The node must stop its resources and leave
 // the cluster.
 func TestFencedNodeLeavesTheClusterEvenIfTheResultArrivesLate(t *testing.T) {
+	parallel(t)
 	c, dc, _, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
 	c.runFor(5 * time.Second)
@@ -40,6 +41,7 @@ func TestFencedNodeLeavesTheClusterEvenIfTheResultArrivesLate(t *testing.T) {
 // the target reboots and runs r0 again. The partition then heals. Only after that does the fence device answer the
 // DC's original request.
 func TestRejoinedDCIgnoresAStaleFencingResultForAClusterNode(t *testing.T) {
+	parallel(t)
 	c, dc, _, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
 	c.runFor(5 * time.Second)
@@ -68,7 +70,8 @@ func TestRejoinedDCIgnoresAStaleFencingResultForAClusterNode(t *testing.T) {
 // and the client's node is isolated before the result arrives. The target reboots and runs r0 again. When the client's
 // node returns, it repeats the request, and the DC sends the old result once more.
 func TestRetransmittedFencingResultDoesNotApplyToRebootedNode(t *testing.T) {
-	for name, clears := range map[string]bool{"history is kept": false, "history is cleared": true} {
+	parallel(t)
+	for name, clears := range namedVariants(t, map[string]bool{"history is kept": false, "history is cleared": true}) {
 		t.Run(name, func(t *testing.T) {
 			c := diskCluster(t, 5, "stop")
 			dc := c.dc()

@@ -45,7 +45,8 @@ var waysToBlock = map[string]string{
 }
 
 func TestRefreshDoesNotUnfenceANodeThatStillRunsAResource(t *testing.T) {
-	for name, meta := range waysToBlock {
+	parallel(t)
+	for name, meta := range namedVariants(t, waysToBlock) {
 		t.Run(name, func(t *testing.T) {
 			c, n := returnedHolder(t, meta)
 			c.startRefresh("")
@@ -61,7 +62,8 @@ func TestRefreshDoesNotUnfenceANodeThatStillRunsAResource(t *testing.T) {
 }
 
 func TestBlockedUnfencingDoesNotStopOtherResources(t *testing.T) {
-	for name, meta := range waysToBlock {
+	parallel(t)
+	for name, meta := range namedVariants(t, waysToBlock) {
 		t.Run(name, func(t *testing.T) {
 			c, n := returnedHolder(t, meta)
 			c.modify("constraints", `<rsc_location id="r1-at" rsc="r1" node="`+n.name+`" score="1000"/>`)
@@ -80,6 +82,7 @@ func TestBlockedUnfencingDoesNotStopOtherResources(t *testing.T) {
 // storage while it runs r0, and rejoins before the DC has recorded the fencing in the CIB. The DC's late write
 // must not hide the fact that r0 still runs on the node.
 func TestServiceStopsBeforeUnfencingEvenIfTheFencingIsRecordedLate(t *testing.T) {
+	parallel(t)
 	c := diskCluster(t, 3, "freeze")
 	d := c.dc()
 	n := c.nodes[(d.i+1)%3]
@@ -104,6 +107,7 @@ func TestServiceStopsBeforeUnfencingEvenIfTheFencingIsRecordedLate(t *testing.T)
 // This test checks that a node that was fenced from storage can run resources again after the storage fence device
 // has been replaced by a power fence device. The node also must not reset itself when its daemons restart later.
 func TestFencedNodeIsUsableAfterSwitchToPowerFencing(t *testing.T) {
+	parallel(t)
 	c := diskCluster(t, 3, "stop")
 	n := c.nodes[(c.dc().i+1)%3]
 	c.prefer(n)

@@ -47,7 +47,8 @@ func (c *cluster) bootBeside(host *simNode) {
 // events, but then reboots and loses its status section. When the DC merges with the witness node, the DC must
 // fence the host node. The DC must not record the host node as cleanly shut down.
 func TestRejoinedDCDoesNotRelyOnAnOldCleanShutdown(t *testing.T) {
-	for name, reboots := range map[string]bool{"control": false, "witness reboots": true} {
+	parallel(t)
+	for name, reboots := range namedVariants(t, map[string]bool{"control": false, "witness reboots": true}) {
 		t.Run(name, func(t *testing.T) {
 			c, dc, witness, host := idleDCCluster(t)
 			host.shutDown()
@@ -91,7 +92,8 @@ func (c *cluster) adoptCIB(n, from *simNode) {
 // a node and is then paused. During the pause, the fenced node boots, takes over r0 and is lost again. When the DC
 // resumes, it must fence that node again, even if the DC never saw a loss of quorum.
 func TestResumedDCIgnoresStaleFencingResult(t *testing.T) {
-	for name, seesLoss := range map[string]bool{"control": true, "quorum is never seen to be lost": false} {
+	parallel(t)
+	for name, seesLoss := range namedVariants(t, map[string]bool{"control": true, "quorum is never seen to be lost": false}) {
 		t.Run(name, func(t *testing.T) {
 			c, dc, witness, host := idleDCCluster(t)
 			c.crash(host.i)
@@ -132,7 +134,8 @@ func TestResumedDCIgnoresStaleFencingResult(t *testing.T) {
 // controller then reads all its queued messages at once, and node2 becomes the DC before the device reports its
 // result. Node5 is then lost again, and must be fenced a second time.
 func TestDCIgnoresAStaleFencingResultAfterItsControllerHangs(t *testing.T) {
-	for name, hangs := range map[string]time.Duration{"control": 0, "next DC hangs": 15 * time.Second} {
+	parallel(t)
+	for name, hangs := range namedVariants(t, map[string]time.Duration{"control": 0, "next DC hangs": 15 * time.Second}) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 1, 5, fencedConfig())
 			for i := range c.nodes {
@@ -173,6 +176,7 @@ func TestDCIgnoresAStaleFencingResultAfterItsControllerHangs(t *testing.T) {
 // r0 and is lost again. The device reports its result after the DC has regained quorum. The DC must fence the
 // target again.
 func TestStaleFencingResultIsIgnoredAfterQuorumReturns(t *testing.T) {
+	parallel(t)
 	c, dc, witness, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
 	c.runFor(5 * time.Second)

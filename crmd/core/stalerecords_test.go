@@ -15,7 +15,8 @@ import (
 // did not know of the attribute. Here the node with the stale attribute restarts its cluster stack in maintenance
 // mode, and must not reset itself.
 func TestStaleRecordOfStorageFencingCausesNoReset(t *testing.T) {
-	for name, cutOff := range map[string]string{"control with a cleared attribute": "false", "stale attribute": "true"} {
+	parallel(t)
+	for name, cutOff := range namedVariants(t, map[string]string{"control with a cleared attribute": "false", "stale attribute": "true"}) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 1, 3, withStorageFencing(fencedConfig())).bootAndSettle()
 			c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="INFINITY"/>`)
@@ -43,6 +44,7 @@ func TestStaleRecordOfStorageFencingCausesNoReset(t *testing.T) {
 // down in maintenance mode while the cluster runs release 70c3bf3. That release disarms the watchdog
 // during such a shutdown, but the CIB continues to show the watchdog as armed.
 func TestUpgradedNodesDoNotRelyOnADisarmedWatchdog(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
 	c.dc().changeOption("maintenance-mode", "true")

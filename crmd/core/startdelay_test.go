@@ -11,7 +11,8 @@ import (
 )
 
 func TestExecutorCrashDoesNotFailADelayedMonitor(t *testing.T) {
-	for _, count := range []int{2, 8} {
+	parallel(t)
+	for _, count := range variants(t, []int{2, 8}) {
 		t.Run(fmt.Sprint(count, " resources"), func(t *testing.T) {
 			const primitive = `<primitive id="%[1]s" class="ocf" provider="pacemaker" type="Dummy">
 <operations><op id="%[1]s-m" name="monitor" interval="10s" start-delay="30s"/></operations></primitive>`
@@ -34,6 +35,7 @@ func TestExecutorCrashDoesNotFailADelayedMonitor(t *testing.T) {
 // This test checks that a resource does not start on a second node while its start on the first node is waiting
 // for the start-delay. The simulation fails the test if r0 starts on two nodes.
 func TestResourceDoesNotStartElsewhereDuringItsStartDelay(t *testing.T) {
+	parallel(t)
 	withAndWithout(t, "new DC", func(t *testing.T, newDC bool) {
 		const start = `<op id="r0s" name="start" interval="0" timeout="20s" start-delay="2min"/>`
 		c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node2", "r0")).bootAndSettle()

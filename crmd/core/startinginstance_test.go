@@ -13,6 +13,7 @@ import (
 // require-all=false. The resource r2 requires either r0 or r1. If r0 is disabled while r1 is still starting, r2
 // must stop before r0 stops.
 func TestPendingStartDoesNotSatisfyAnOrderWithRequireAllFalse(t *testing.T) {
+	parallel(t)
 	withControl(t, "the other prerequisite is still starting", func(t *testing.T, starting bool) {
 		c := newCluster(t, 1, 3, strings.Replace(fencedConfig(), "<constraints/>", `<constraints><rsc_order id="after">
 <resource_set id="either" sequential="false" require-all="false"><resource_ref id="r0"/><resource_ref id="r1"/></resource_set>

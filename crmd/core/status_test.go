@@ -54,7 +54,8 @@ func (c *cluster) attrOf(node, name string) string {
 
 // A node keeps its transient attributes as long as its controller keeps running, whatever happens to the ring.
 func TestAttributesSurviveMessagingDaemonRestart(t *testing.T) {
-	for i := range 3 {
+	parallel(t)
+	for i := range variantsBelow(t, 3) {
 		c := formedCluster(t, 900+uint64(i), unfencedConfig())
 		n := c.nodes[i]
 		c.setAttr(n.name, "pingd", "1")
@@ -73,6 +74,7 @@ func TestAttributesSurviveMessagingDaemonRestart(t *testing.T) {
 }
 
 func TestTransientAttributesAreDeletedAfterAReboot(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 910, unfencedConfig())
 	i := (c.dc().i + 1) % 3
 	n := c.nodes[i]
@@ -95,7 +97,8 @@ func TestTransientAttributesAreDeletedAfterAReboot(t *testing.T) {
 // This test checks that the DC's own transient attributes are deleted when its machine reboots quickly. The node
 // that takes over the DC role has to detect the reboot.
 func TestTransientAttributesOfDCAreDeletedAfterItReboots(t *testing.T) {
-	for seed := range uint64(10) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(10)) {
 		c := formedCluster(t, 911+seed, unfencedConfig())
 		dc := c.dc()
 		c.setAttr(dc.name, "pingd", "1")
@@ -113,6 +116,7 @@ func TestTransientAttributesOfDCAreDeletedAfterItReboots(t *testing.T) {
 // its first result. Such a cancellation can happen after a change of DC, because the new DC
 // does not wait for the results of monitors that the previous DC started.
 func TestInterruptedMonitorDoesNotStayPending(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 920, unfencedConfig())
 	on := c.runningOn("r0")
 	if c.dc().name == on {
@@ -134,6 +138,7 @@ func TestInterruptedMonitorDoesNotStayPending(t *testing.T) {
 // This test checks that a failed resource is recovered even if the CIB write that records the failure ends with an
 // unknown outcome.
 func TestResourceRecoversEvenIfWritingItsFailureIsUnconfirmed(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 930, unfencedConfig())
 	c.crashResource("r0")
 	on := 0
@@ -151,6 +156,7 @@ func TestResourceRecoversEvenIfWritingItsFailureIsUnconfirmed(t *testing.T) {
 // This test checks that the CIB has exactly one entry for a node after its machine has been replaced by one with
 // the same name and a different node ID.
 func TestReplacementNodeReusesTheOldNodeEntry(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 940, 3, unfencedConfig())
 	c.boot(0)
 	c.boot(1)
@@ -194,7 +200,8 @@ func TestReplacementNodeReusesTheOldNodeEntry(t *testing.T) {
 // the test, so the other nodes recover the resources without fencing the node. If the node kept the resources
 // running, each of them would be active on two nodes.
 func TestNodeWithoutMessagingStopsResourcesInTime(t *testing.T) {
-	for i := range 3 {
+	parallel(t)
+	for i := range variantsBelow(t, 3) {
 		c := formedCluster(t, 950+uint64(i), unfencedConfig())
 		c.killMessaging(i, 20*time.Second)
 		c.runFor(1500 * time.Millisecond)
@@ -211,6 +218,7 @@ func TestNodeWithoutMessagingStopsResourcesInTime(t *testing.T) {
 // This test checks that a cleanup also removes timeout records. The DC writes such a record when an operation
 // times out without a result. The node that ran the operation does not know about the record.
 func TestCleanupRemovesTimeoutsRecordedByTheDC(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 990, unfencedConfig())
 	on := c.runningOn("r0")
 	n := c.nodes[on[4]-'1']
@@ -234,6 +242,7 @@ func TestCleanupRemovesTimeoutsRecordedByTheDC(t *testing.T) {
 // This test checks that the DC role moves to a node that can store the CIB when the DC's disk fails. No resource
 // may stop as a result.
 func TestDiskFailureMovesTheDCRole(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 995, unfencedConfig())
 	starts, was := c.check.starts, c.dc()
 	c.setAttr(was.name, cib.AttrStorage, "disk full")
@@ -261,7 +270,8 @@ func (c *cluster) configure(section, xml string) {
 }
 
 func TestMessagingOutageDoesNotStopUnmanagedResources(t *testing.T) {
-	for i := range 3 {
+	parallel(t)
+	for i := range variantsBelow(t, 3) {
 		c := formedCluster(t, 960+uint64(i), unfencedConfig())
 		c.configure("resources", unmanagedR0)
 		n := c.nodes[c.runningOn("r0")[4]-'1']

@@ -10,10 +10,11 @@ import (
 )
 
 func TestStopUsesOldParametersAfterParameterChange(t *testing.T) {
+	parallel(t)
 	state := func(value string) string {
 		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`
 	}
-	for name, prepare := range map[string]func(c *cluster){
+	for name, prepare := range namedVariants(t, map[string]func(c *cluster){
 		"found by a probe": func(c *cluster) {
 			c.startRefresh("r0")
 			c.runFor(time.Second)
@@ -23,7 +24,7 @@ func TestStopUsesOldParametersAfterParameterChange(t *testing.T) {
 			c.crashResource("r0")
 			c.awaitAgent(c.nodes[2], "r0", "start", time.Minute)
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			config := strings.Replace(fencedConfig(), `<operations><op id="r0m"`, state("old")+`<operations><op id="r0m"`, 1)
 			c := newCluster(t, 2, 3, preferNode(config, "node3", "r0")).bootAndSettle()

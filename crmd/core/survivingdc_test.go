@@ -35,6 +35,7 @@ func (c *cluster) loseAgainAndReadmit(dc, witness, host *simNode) {
 // its watchdog does not reset it. Meanwhile, node3 reboots, takes over r0 and is lost again. When node1 regains
 // quorum, it must fence node3 again.
 func TestDCIgnoresAStaleFencingResultAfterBeingPresumedFenced(t *testing.T) {
+	parallel(t)
 	config := strings.Replace(fencedConfig(), "node1 node2 node3 node4 node5", "node3", 1)
 	c := newCluster(t, 1, 3, withOption(config, "stonith-watchdog-timeout", "10s"))
 	c.nodes[2].noWatchdog = true
@@ -91,6 +92,7 @@ func rebootFromIsolation(t *testing.T, size int) (c *cluster, host *simNode, ans
 // its cluster stack while it is isolated, and fences node3 with a slow power switch. Node3 reboots, takes over r0
 // and is lost again. Node1 then regains quorum as the DC, and must fence node3 again.
 func TestFormerlyIsolatedNodeIgnoresStaleFencingResult(t *testing.T) {
+	parallel(t)
 	t.Run("answer follows the quorum view", func(t *testing.T) {
 		c, host, _ := rebootFromIsolation(t, 3)
 		c.loseAgainAndReadmit(c.nodes[0], c.nodes[1], host)
@@ -107,6 +109,7 @@ func TestFormerlyIsolatedNodeIgnoresStaleFencingResult(t *testing.T) {
 // partition. The isolated node1 fences node5, but then stalls, and announces the success only after node1 has
 // merged with the majority. By then, node5 has rebooted, has started r0 and has been lost again.
 func TestMajorityIgnoresStaleFencingResultFromMinority(t *testing.T) {
+	parallel(t)
 	c, host, answerAt := rebootFromIsolation(t, 5)
 	isolated := c.nodes[0]
 	c.fenceOK = func(string) bool { return false }

@@ -12,6 +12,7 @@ import (
 // fenced. After node3 has been fenced, the controllers of node1 and node2 restart at the same time, which makes
 // them behave as if the cluster were starting.
 func TestRestartedControllersDoNotWaitForAFencedNode(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.setClusterOption("dc-deadtime", "5min")
 	c.crash(2)

@@ -14,6 +14,7 @@ import (
 // require the target to reset itself, which a node no longer does after a shutdown. Node2 shuts down, and the CIB
 // then records a migration of r0 to node2. Node2 must not count as fenced, and r0 must not start on another node.
 func TestSelfFencingFailsForAMigrationTargetThatHasShutDown(t *testing.T) {
+	parallel(t)
 	forEachMethod(t, testDepartedMigrationTarget)
 }
 

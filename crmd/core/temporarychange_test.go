@@ -17,7 +17,8 @@ import (
 // before it starts r0 again. At the deadline, the controllers must start r0, unless an administrator has also
 // disabled r0 in the meantime.
 func TestRollbackDoesNotStartResourceDisabledByAdministrator(t *testing.T) {
-	for _, stoppedLater := range []bool{false, true} {
+	parallel(t)
+	for _, stoppedLater := range variants(t, []bool{false, true}) {
 		c := formedCluster(t, 1503, unfencedConfig())
 		n := c.dc()
 		after := document.Clone(n.root)

@@ -20,6 +20,7 @@ func configWithDeviceDelay(delay string) string {
 // target is isolated for 6 s during the fencing delay and returns without a reboot. The target must still be
 // fenced.
 func TestTerminateRequestSurvivesShortPartition(t *testing.T) {
+	parallel(t)
 	withControl(t, "partition", func(t *testing.T, isCutOff bool) {
 		c := formedCluster(t, 1, configWithDeviceDelay("15s"))
 		target := c.nodes[(c.dc().i+1)%3]
@@ -44,7 +45,8 @@ func TestTerminateRequestSurvivesShortPartition(t *testing.T) {
 // is down. In half of the runs, the DC's controller then restarts. A few seconds later, the device is repaired and
 // the node boots. The device must not act on the newly booted node.
 func TestManualConfirmationEndsAllAttemptsToFenceTheNode(t *testing.T) {
-	for seed := range uint64(12) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(12)) {
 		c := formedCluster(t, 7*seed+1, configWithDeviceDelay([]string{"0s", "5s", "15s"}[seed%3]))
 		lost := c.nodes[c.rng.IntN(3)]
 		works := false

@@ -47,7 +47,8 @@ func (c *cluster) staysStopped(d time.Duration) {
 }
 
 func TestUnconfirmedCommitIsRolledBackOnTime(t *testing.T) {
-	for name, trouble := range map[string]func(*cluster){
+	parallel(t)
+	for name, trouble := range namedVariants(t, map[string]func(*cluster){
 		"the committer's clock is wrong": func(c *cluster) { c.dc().stopWithUnconfirmedCommit(-time.Hour) },
 		"the committing DC dies": func(c *cluster) {
 			c.dc().stopWithUnconfirmedCommit(0)
@@ -63,7 +64,7 @@ func TestUnconfirmedCommitIsRolledBackOnTime(t *testing.T) {
 			c.dc().stopWithUnconfirmedCommit(0)
 			c.dc().core.trial = rollbackCountdown{}
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := formedCluster(t, 1500, unfencedConfig())
 			trouble(c)
@@ -74,6 +75,7 @@ func TestUnconfirmedCommitIsRolledBackOnTime(t *testing.T) {
 }
 
 func TestIsolatedNodeDoesNotRollBackAConfirmedCommit(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 1501, unfencedConfig())
 	n := c.dc()
 	n.stopWithUnconfirmedCommit(0)
@@ -85,6 +87,7 @@ func TestIsolatedNodeDoesNotRollBackAConfirmedCommit(t *testing.T) {
 }
 
 func TestRestoringBackupDoesNotRollBackConfirmedCommit(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 1502, unfencedConfig())
 	n := c.dc()
 	n.stopWithUnconfirmedCommit(0)

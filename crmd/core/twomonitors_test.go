@@ -31,7 +31,7 @@ type twoMonitors struct {
 func withTwoMonitors(t *testing.T, name, policyA, policyB string, test func(*testing.T, *twoMonitors)) {
 	const op = `<op id="%s" name="monitor" interval="%s" on-fail="%s"/>`
 	a, b := fmt.Sprintf(op, "r0a", monitorA, policyA), fmt.Sprintf(op, "r0b", monitorB, policyB)
-	for order, ops := range map[string]string{"A first": a + b, "B first": b + a} {
+	for order, ops := range namedVariants(t, map[string]string{"A first": a + b, "B first": b + a}) {
 		t.Run(name+"/"+order, func(t *testing.T) {
 			config := strings.Replace(r0OnNode1(), `<op id="r0m" name="monitor" interval="10s"/>`, ops, 1)
 			c := &twoMonitors{newCluster(t, 2, 3, config).bootAndSettle(), map[time.Duration]int{}, map[time.Duration]int{}}
@@ -71,7 +71,8 @@ func (c *twoMonitors) report(monitor time.Duration, rc int) {
 // has a delay, during which monitor B also fails and both monitors then succeed again. The failure of B must not
 // cancel the fencing.
 func TestSecondMonitorFailureDoesNotCancelFencing(t *testing.T) {
-	for name, bothFail := range map[string]bool{"control": false, "scenario": true} {
+	parallel(t)
+	for name, bothFail := range namedVariants(t, map[string]bool{"control": false, "scenario": true}) {
 		withTwoMonitors(t, name, "fence", "restart", func(t *testing.T, c *twoMonitors) {
 			c.modify("resources", `<primitive id="fence"><instance_attributes id="fi">
 <nvpair id="delay" name="pcmk_delay_base" value="15s"/></instance_attributes></primitive>`)
@@ -94,7 +95,8 @@ func TestSecondMonitorFailureDoesNotCancelFencing(t *testing.T) {
 // keeps failing, and the recovery of r0 waits for the slow stop of a dependent resource. Meanwhile, B fails once
 // and then succeeds. A canceled recovery would never resume, because A does not report its failure a second time.
 func TestSuccessOfSecondMonitorDoesNotCancelRecovery(t *testing.T) {
-	for name, bothFail := range map[string]bool{"control": false, "scenario": true} {
+	parallel(t)
+	for name, bothFail := range namedVariants(t, map[string]bool{"control": false, "scenario": true}) {
 		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
 			c.modify("constraints", `<rsc_order id="order" first="r0" then="r1"/>`)
 			c.slow["r1 stop"] = 15 * time.Second
@@ -116,7 +118,8 @@ func TestSuccessOfSecondMonitorDoesNotCancelRecovery(t *testing.T) {
 // restarts the unmanaged resource r0 by hand, so monitor A reports "not running" once. Later, monitor B fails
 // once. The cluster must still know that r0 runs, and must not stop r1, which depends on r0.
 func TestResourceCountsAsRunningAfterPastMonitorFailures(t *testing.T) {
-	for _, name := range []string{"control without the restart", "control without the failure", "scenario"} {
+	parallel(t)
+	for _, name := range variants(t, []string{"control without the restart", "control without the failure", "scenario"}) {
 		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
 			c.modify("constraints", `<rsc_order id="after" first="r0" then="r1"/>`)
 			c.setMeta("r0", "is-managed", "false")
@@ -142,7 +145,8 @@ func TestResourceCountsAsRunningAfterPastMonitorFailures(t *testing.T) {
 // recovery. Later, when r0 is managed again, monitor B fails. Monitor B has on-fail=ignore, so r0 must not
 // restart.
 func TestIgnoredFailureCausesNoRestartDespiteEarlierFailure(t *testing.T) {
-	for name, failsA := range map[string]bool{"control": false, "scenario": true} {
+	parallel(t)
+	for name, failsA := range namedVariants(t, map[string]bool{"control": false, "scenario": true}) {
 		withTwoMonitors(t, name, "restart", "ignore", func(t *testing.T, c *twoMonitors) {
 			c.setMeta("r0", "is-managed", "false")
 			if failsA {
@@ -167,7 +171,8 @@ func TestIgnoredFailureCausesNoRestartDespiteEarlierFailure(t *testing.T) {
 // Monitor A, which has on-fail=block, fails once and then succeeds, so r0 is unblocked. Later, monitor B fails.
 // Monitor B has on-fail=restart, so r0 must restart.
 func TestPreviouslyBlockedResourceIsRestartedAfterNewFailure(t *testing.T) {
-	for name, failsA := range map[string]bool{"control": false, "scenario": true} {
+	parallel(t)
+	for name, failsA := range namedVariants(t, map[string]bool{"control": false, "scenario": true}) {
 		withTwoMonitors(t, name, "block", "restart", func(t *testing.T, c *twoMonitors) {
 			if failsA {
 				c.report(monitorA, 1)
@@ -187,7 +192,8 @@ func TestPreviouslyBlockedResourceIsRestartedAfterNewFailure(t *testing.T) {
 // administrator changes the policy of monitor A from ignore to fence. Monitor A then fails once and succeeds
 // again, and monitor B fails during the fencing delay. Node1 must be fenced.
 func TestMonitorFailureUsesCurrentOnFailPolicy(t *testing.T) {
-	for name, policy := range map[string]string{"control": "restart", "scenario": "ignore"} {
+	parallel(t)
+	for name, policy := range namedVariants(t, map[string]string{"control": "restart", "scenario": "ignore"}) {
 		withTwoMonitors(t, name, policy, "restart", func(t *testing.T, c *twoMonitors) {
 			c.modify("resources", `<primitive id="fence"><instance_attributes id="fi">
 <nvpair id="delay" name="pcmk_delay_base" value="15s"/></instance_attributes></primitive>
@@ -209,7 +215,8 @@ func TestMonitorFailureUsesCurrentOnFailPolicy(t *testing.T) {
 // and B each fail once while r0 is unmanaged, and both failures expire. The administrator then makes r0 managed
 // again, and B, which has on-fail=ignore, fails once more. Node1 must not be fenced.
 func TestExpiredFailuresOfTwoMonitorsCauseNoFencing(t *testing.T) {
-	for name, displaces := range map[string]bool{"control": false, "scenario": true} {
+	parallel(t)
+	for name, displaces := range namedVariants(t, map[string]bool{"control": false, "scenario": true}) {
 		withTwoMonitors(t, name, "fence", "ignore", func(t *testing.T, c *twoMonitors) {
 			c.modify("resources", `<primitive id="r0"><meta_attributes id="mm">
 <nvpair id="mm2" name="failure-timeout" value="60s"/></meta_attributes></primitive>`)

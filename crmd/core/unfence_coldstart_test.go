@@ -39,6 +39,7 @@ func (c *cluster) coldStartWithoutNode2() {
 // of the fencing, and node2 is the last node to start. Node3 must not be unfenced, either before or after node2
 // joins.
 func TestColdStartDoesNotUnfenceANodeThatStillRunsAResource(t *testing.T) {
+	parallel(t)
 	c := diskCluster(t, 3, "stop")
 	stale := c.nodes[2]
 	c.prefer(stale)
@@ -55,6 +56,7 @@ func TestColdStartDoesNotUnfenceANodeThatStillRunsAResource(t *testing.T) {
 }
 
 func TestUnfencingProceedsOnceAllNodesHaveJoined(t *testing.T) {
+	parallel(t)
 	c := diskCluster(t, 3, "stop")
 	n := c.nodes[2]
 	c.prefer(n)
@@ -67,6 +69,7 @@ func TestUnfencingProceedsOnceAllNodesHaveJoined(t *testing.T) {
 // This test checks that node3 is eventually unfenced after a cold start, although it runs an unmanaged resource. The
 // unfencing happens once the absent node2 has been fenced.
 func TestUnfencingProceedsAfterAbsentNodeIsFenced(t *testing.T) {
+	parallel(t)
 	c := diskCluster(t, 3, "stop")
 	n := c.nodes[2]
 	c.prefer(n)
@@ -85,6 +88,7 @@ func TestUnfencingProceedsAfterAbsentNodeIsFenced(t *testing.T) {
 // might also be running elsewhere. That rule must not apply here, because an anonymous clone is meant to run on
 // several nodes.
 func TestUnprobedCloneInstanceDoesNotPostponeUnfencing(t *testing.T) {
+	parallel(t)
 	c := diskCluster(t, 3, "stop")
 	c.configure("resources", `<resources><clone id="dbs"><primitive id="db" class="ocf" provider="pacemaker" type="Dummy"/></clone></resources>`)
 	c.runFor(20 * time.Second)

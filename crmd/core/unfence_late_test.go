@@ -17,7 +17,8 @@ import (
 // restores the node's disk access shortly before its timeout. The other nodes must wait for the agent to finish before
 // they fence the node.
 func TestDelayedUnfencingCommandDoesNotUndoLaterFencing(t *testing.T) {
-	for name, stall := range map[string]time.Duration{"control": 0, "stall": 9 * time.Second} {
+	parallel(t)
+	for name, stall := range namedVariants(t, map[string]time.Duration{"control": 0, "stall": 9 * time.Second}) {
 		t.Run(name, func(t *testing.T) {
 			c := diskCluster(t, 3, "freeze")
 			n := c.nodes[(c.dc().i+1)%3]

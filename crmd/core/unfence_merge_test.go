@@ -38,7 +38,8 @@ func mergeAfterRace(t *testing.T, loser, chosen int, managed bool) (*cluster, *s
 // This test checks that the loser of a storage fencing race is unfenced after the partitions merge. The loser's own CIB
 // does not show the fencing. The loser must be unfenced even if that CIB wins the merge.
 func TestFencingRaceLoserIsUnfencedAfterMerge(t *testing.T) {
-	for i := range 4 {
+	parallel(t)
+	for i := range variantsBelow(t, 4) {
 		loser, chosen := i/2, i%2
 		t.Run(fmt.Sprintf("loser %d, CIB %d", loser, chosen), func(t *testing.T) {
 			c, n := mergeAfterRace(t, loser, chosen, true)
@@ -49,7 +50,8 @@ func TestFencingRaceLoserIsUnfencedAfterMerge(t *testing.T) {
 }
 
 func TestFencingRaceLoserStaysFencedWhileItRunsAResource(t *testing.T) {
-	for loser := range 2 {
+	parallel(t)
+	for loser := range variantsBelow(t, 2) {
 		c, n := mergeAfterRace(t, loser, loser, false)
 		delete(c.nodes[1-loser].lrm.active, "r0") // The administrator stops the service on the winner.
 		c.check.stop("r0", c.nodes[1-loser].name)

@@ -30,12 +30,13 @@ func diskClusterWithoutNode3(t *testing.T) (*cluster, *simNode) {
 // to the fencing configuration while node3 is being unfenced, and then the DC changes. The fence agent that is
 // already running does not know about the new disk, so node3 must be unfenced again.
 func TestNewDCRepeatsAnUnfencingThatUsedOldParameters(t *testing.T) {
-	for name, change := range map[string]string{
+	parallel(t)
+	for name, change := range namedVariants(t, map[string]string{
 		"parameter": deviceParameter("devices", "/dev/new"),
 		"device": `<resources><primitive id="port" class="stonith" type="fence_disk">
 <instance_attributes id="pi"><nvpair id="pi1" name="devices" value="/dev/new"/></instance_attributes>
 <meta_attributes id="pm"><nvpair id="pm1" name="provides" value="unfencing"/></meta_attributes></primitive></resources>`,
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c, n := diskClusterWithoutNode3(t)
 			c.fenceAnswerDelay = 15 * time.Second
@@ -62,6 +63,7 @@ func TestNewDCRepeatsAnUnfencingThatUsedOldParameters(t *testing.T) {
 // node, and the node then crashes. The fencing of the node has to wait for the hung agent, but must not be delayed
 // by further attempts to unfence the node.
 func TestUnfencingOfALostNodeIsNotRetried(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 5, withStorageFencing(fencedConfig())).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%5]
 	c.deadDevice, c.fenceRuns = "fence", nil

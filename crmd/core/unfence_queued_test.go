@@ -17,6 +17,7 @@ import (
 // is then lost, and the other nodes fence it from storage. The simulation fails the test if node5 regains access
 // to its disks after node1 returns.
 func TestQueuedUnfencingDoesNotUndoFencingByMajority(t *testing.T) {
+	parallel(t)
 	config := regexp.MustCompile(`<operations>.*</operations>`).ReplaceAllString(withStorageFencing(fencedConfig()), "")
 	c := newCluster(t, 1, 5, config)
 	for i := range c.nodes {

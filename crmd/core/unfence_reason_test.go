@@ -13,6 +13,7 @@ import (
 // The fencing history shows the reason why an unfencing is postponed. This test checks that the reason reappears
 // after an administrator has cleared the history.
 func TestReasonForPostponedUnfencingReappearsAfterHistoryCleanup(t *testing.T) {
+	parallel(t)
 	c := diskCluster(t, 2, "ignore")
 	n := c.nodes[0]
 	c.crash(1)

@@ -76,14 +76,15 @@ func (n *simNode) wantRefusal(text string) {
 }
 
 func TestNoSelfUnfencingAfterTwoNodeSplit(t *testing.T) {
-	for name, provoke := range map[string]func(*simNode){
+	parallel(t)
+	for name, provoke := range namedVariants(t, map[string]func(*simNode){
 		"device is changed": (*simNode).changeDevice,
 		"stack restarts":    (*simNode).restartWithoutStatus,
 		"machine reboots": func(n *simNode) {
 			n.c.crash(n.i)
 			n.c.boot(n.i)
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := diskCluster(t, 2, "ignore")
 			loser := c.nodes[1]
@@ -111,7 +112,8 @@ func TestNoSelfUnfencingAfterTwoNodeSplit(t *testing.T) {
 // This test checks that node1 of a two-node cluster can be unfenced while node2 is absent, provided that node2 was
 // fenced, has shut down or was confirmed to be down.
 func TestLoneNodeIsUnfencedIfPeerIsConfirmedDown(t *testing.T) {
-	for name, remove := range map[string]func(*cluster){
+	parallel(t)
+	for name, remove := range namedVariants(t, map[string]func(*cluster){
 		"peer is lost": func(c *cluster) { c.crash(1) },
 		"peer is lost as the device changes": func(c *cluster) {
 			c.crash(1)
@@ -130,7 +132,7 @@ func TestLoneNodeIsUnfencedIfPeerIsConfirmedDown(t *testing.T) {
 			c.runFor(time.Minute)
 			c.nodes[0].handleEvent(step.ConfirmFenced{Token: 7777, Node: "node2"})
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := diskCluster(t, 2, "ignore")
 			remove(c)
@@ -154,7 +156,8 @@ func TestLoneNodeIsUnfencedIfPeerIsConfirmedDown(t *testing.T) {
 // agent is unfencing it. The agent must not restore the node's disk access after the other nodes have fenced the
 // node.
 func TestSlowUnfencingDoesNotUndoAFencing(t *testing.T) {
-	for name, splitFirst := range map[string]bool{"the others know of the agent": false, "only the node knows of the order": true} {
+	parallel(t)
+	for name, splitFirst := range namedVariants(t, map[string]bool{"the others know of the agent": false, "only the node knows of the order": true}) {
 		t.Run(name, func(t *testing.T) {
 			c := diskCluster(t, 3, "freeze")
 			n := c.dc()
@@ -183,6 +186,7 @@ func TestSlowUnfencingDoesNotUndoAFencing(t *testing.T) {
 }
 
 func TestNodeIsNotUnfencedDuringFencing(t *testing.T) {
+	parallel(t)
 	c := diskCluster(t, 3, "stop")
 	n := c.nodes[(c.dc().i+1)%3]
 	c.fenceRuns, c.fenceAnswerDelay = nil, 10*time.Second
@@ -197,10 +201,11 @@ func TestNodeIsNotUnfencedDuringFencing(t *testing.T) {
 // storage while it runs r0, and r0 is recovered on another node. Node3 then rejoins, and r0 is still running
 // there. If r0 is unmanaged, the cluster cannot stop r0, and must not unfence node3.
 func TestNodeIsNotUnfencedWhileItRunsAnOldCopyOfAResource(t *testing.T) {
-	for name, meta := range map[string]string{
+	parallel(t)
+	for name, meta := range namedVariants(t, map[string]string{
 		"control":   `name="multiple-active" value="stop_start"`,
 		"unmanaged": `name="is-managed" value="false"`,
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := diskCluster(t, 3, "freeze")
 			n := c.nodes[2]

@@ -42,8 +42,9 @@ func (c *cluster) runWatchingDisks(d time.Duration) {
 // This test checks that node3 does not unfence itself after it has been fenced from storage and has become the DC
 // of its own partition.
 func TestNoSelfUnfencingWithoutQuorum(t *testing.T) {
+	parallel(t)
 	cut := func(c *cluster) { c.split(map[int]int{2: 1}) }
-	for _, tc := range []struct {
+	for _, tc := range variants(t, []struct {
 		name, policy string
 		steps        func(*cluster)
 	}{
@@ -67,7 +68,7 @@ func TestNoSelfUnfencingWithoutQuorum(t *testing.T) {
 					`<primitive id="fence"><instance_attributes id="fi"><nvpair id="fi3" name="verbose" value="1"/></instance_attributes></primitive>`)})
 			})
 		}},
-	} {
+	}) {
 		t.Run(tc.name, func(t *testing.T) {
 			config := strings.Replace(withStorageFencing(fencedConfig()), "fence_sim", "fence_disk", 1) // unfences on the target, like fence_scsi
 			c := newCluster(t, 983, 3, withOption(config, "no-quorum-policy", tc.policy)).bootAndSettle()
@@ -93,6 +94,7 @@ func startedWithoutQuorum(t *testing.T) *cluster {
 }
 
 func TestUnfencingProceedsOnceQuorumIsReached(t *testing.T) {
+	parallel(t)
 	c := startedWithoutQuorum(t)
 	c.boot(1)
 	c.boot(2)
@@ -100,12 +102,14 @@ func TestUnfencingProceedsOnceQuorumIsReached(t *testing.T) {
 }
 
 func TestPostponedUnfencingDoesNotBlockAShutdown(t *testing.T) {
+	parallel(t)
 	c := startedWithoutQuorum(t)
 	c.nodes[0].shutDown()
 	c.waitFor("shutdown", time.Minute, c.nodes[0].hasLeft)
 }
 
 func TestAdministratorMayUnfenceWithoutQuorum(t *testing.T) {
+	parallel(t)
 	c := startedWithoutQuorum(t)
 	c.nodes[0].handleEvent(step.Fence{Token: 7777, Node: "node1", Action: "on"})
 	c.runFor(10 * time.Second)

@@ -10,6 +10,7 @@ import (
 )
 
 func TestResourceMovesOnlyAfterDestinationIsUnfenced(t *testing.T) {
+	parallel(t)
 	c, n := diskClusterWithoutNode3(t)
 	c.prefer(n)
 	host := c.runningOn("r0")
@@ -26,6 +27,7 @@ func TestResourceMovesOnlyAfterDestinationIsUnfenced(t *testing.T) {
 // This test checks that a node is unfenced again after a quick reboot. The node returns before the DC has deleted
 // the attributes that record the node's previous unfencing.
 func TestNodeIsUnfencedAfterQuickReboot(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, strings.Replace(withStorageFencing(fencedConfig()), "fence_sim", "fence_status", 1)).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%3]
 	n.shutDown()
@@ -41,6 +43,7 @@ func TestNodeIsUnfencedAfterQuickReboot(t *testing.T) {
 }
 
 func TestReenablingAnEditedFenceDeviceTriggersUnfencing(t *testing.T) {
+	parallel(t)
 	c := diskCluster(t, 3, "stop")
 	setRole := func(role string) {
 		c.modify("resources", `<primitive id="fence"><meta_attributes id="role">

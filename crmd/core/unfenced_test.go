@@ -29,6 +29,7 @@ func cibWith(t *testing.T, fencing string) *etree.Element {
 // This test checks that the controller logs a single warning if fencing is disabled in a two_node cluster. Such a
 // cluster is unsafe, because both nodes would have quorum after a split.
 func TestTwoNodeClusterWithoutFencingLogsAWarning(t *testing.T) {
+	parallel(t)
 	ring := func(flags ...string) step.Event {
 		return step.Quorum{View: messaging.QuorumView{Self: 1, Quorate: true, Flags: flags, Nodes: []messaging.Node{{ID: 1, Name: "node1", Member: true}}}}
 	}

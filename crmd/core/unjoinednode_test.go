@@ -19,7 +19,8 @@ func (c *cluster) addLeftoverNode() {
 // This test checks that an idle node releases its SBD watcher at shutdown if the only absent node has never joined
 // the cluster. No resource can be migrating from such a node, so the watcher is not needed.
 func TestSBDWatcherStopsAtShutdownIfAbsentPeerNeverJoined(t *testing.T) {
-	for name, hasLeftover := range map[string]bool{"only the CIB lists it": true, "the nodelist has it": false} {
+	parallel(t)
+	for name, hasLeftover := range namedVariants(t, map[string]bool{"only the CIB lists it": true, "the nodelist has it": false}) {
 		t.Run(name, func(t *testing.T) {
 			config := withOption(strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1), "startup-fencing", "false")
 			c := newCluster(t, 56, 2, config)
@@ -52,6 +53,7 @@ func TestSBDWatcherStopsAtShutdownIfAbsentPeerNeverJoined(t *testing.T) {
 // This test checks that node3 is not reset when node1 and node2 shut down one after the other, even though the CIB
 // has a leftover entry for a node that has never joined.
 func TestStaleNodeEntryCausesNoResetAtClusterShutdown(t *testing.T) {
+	parallel(t)
 	c := clusterWithIdleNode3(t, "true")
 	c.addLeftoverNode()
 	for _, n := range c.nodes[:2] {

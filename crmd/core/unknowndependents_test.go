@@ -28,10 +28,11 @@ func (w *orderWatch) expectRestartOf(dependent string) {
 // stopped. The probe of app takes a second. The cluster must not start fs until the probe has found app running
 // and app has been stopped.
 func TestRestartWaitsForProbeOfDependentResource(t *testing.T) {
-	for name, l := range map[string]basicLayout{
+	parallel(t)
+	for name, l := range namedVariants(t, map[string]basicLayout{
 		"group": {resources: groupXML("g", "fs", "app"), needs: chainOf(true, "fs", "app")},
 		"order": {resources: plainXML("fs") + plainXML("app"), constraints: stackedXML("fs", "app"), needs: chainOf(true, "fs", "app")},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			withControl(t, "refresh", func(t *testing.T, refresh bool) {
 				c := newCluster(t, 1, 3, layout{basicLayout: l}.config())
@@ -62,6 +63,7 @@ func separateNodes() layout {
 // Node1, which runs the prerequisite "nfs", is fenced. While the dependent group is stopping on node2, an
 // administrator refreshes the group's member "app". The resources must still restart in the configured order.
 func TestFailoverWaitsForProbeOfDependentResource(t *testing.T) {
+	parallel(t)
 	withControl(t, "refresh", func(t *testing.T, refresh bool) {
 		c := newCluster(t, 1, 3, separateNodes().config())
 		w := watchLayout(c, separateNodes())
@@ -81,8 +83,9 @@ func TestFailoverWaitsForProbeOfDependentResource(t *testing.T) {
 // recovery. Node1, which runs the prerequisite "nfs", loses power. The controller of node2, which runs the
 // dependent group, then restarts.
 func TestFailoverKeepsOrderingWhenControllerRestarts(t *testing.T) {
-	for _, at := range []time.Duration{500, 1100, 1600, 2500, 4000, 9000} {
-		for _, away := range []time.Duration{200 * time.Millisecond, 1 * time.Second, 2800 * time.Millisecond} {
+	parallel(t)
+	for _, at := range variants(t, []time.Duration{500, 1100, 1600, 2500, 4000, 9000}) {
+		for _, away := range variants(t, []time.Duration{200 * time.Millisecond, 1 * time.Second, 2800 * time.Millisecond}) {
 			t.Run((at*time.Millisecond).String()+" "+away.String(), func(t *testing.T) {
 				l := separateNodes()
 				c := newCluster(t, 1, 3, l.config())
@@ -102,6 +105,7 @@ func TestFailoverKeepsOrderingWhenControllerRestarts(t *testing.T) {
 // which runs the prerequisite "nfs", is fenced. Node2 is isolated while it is stopping the dependent group, and
 // the fencing of node2 fails.
 func TestPrerequisiteDoesNotStartWhileDependentMightRun(t *testing.T) {
+	parallel(t)
 	withControl(t, "the first node is already fenced", func(t *testing.T, late bool) {
 		l := separateNodes()
 		l.constraints += homeXML("fence", "node5")

@@ -15,6 +15,7 @@ import (
 // monitor for r0. The monitor's result is then the only operation record of r0, but the
 // cluster must still probe r0.
 func TestRecurringMonitorDoesNotReplaceProbe(t *testing.T) {
+	parallel(t)
 	for name, watchDelay := range map[string]time.Duration{"result in the snapshot": time.Second, "result after it": 0} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()

@@ -11,6 +11,7 @@ import (
 // This test checks that the target of an interrupted migration is probed even if probes are disabled. The
 // simulation fails the test if r0 starts on node1 while r0 is running on the migration target.
 func TestMigrationTargetIsProbedEvenIfProbesAreDisabled(t *testing.T) {
+	parallel(t)
 	interruptions := map[string]func(c *cluster){
 		"the migration is abandoned": func(*cluster) {},
 		"the source loses its history": func(c *cluster) {
@@ -19,8 +20,8 @@ func TestMigrationTargetIsProbedEvenIfProbesAreDisabled(t *testing.T) {
 		},
 		"the source is lost": func(c *cluster) { c.crash(2) },
 	}
-	for name, interrupt := range interruptions {
-		for _, target := range []string{"node2", "far"} {
+	for name, interrupt := range namedVariants(t, interruptions) {
+		for _, target := range variants(t, []string{"node2", "far"}) {
 			t.Run(name+"/"+target, func(t *testing.T) {
 				c := clusterMidMigration(t, target)
 				c.setClusterOption("enable-startup-probes", "false")
@@ -34,6 +35,7 @@ func TestMigrationTargetIsProbedEvenIfProbesAreDisabled(t *testing.T) {
 }
 
 func TestFailedMigrationStopsResourceOnUnprobedTarget(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.setClusterOption("enable-startup-probes", "false")
 	c.modify("resources", `<primitive id="r0"><meta_attributes id="m">`+
@@ -54,6 +56,7 @@ func TestFailedMigrationStopsResourceOnUnprobedTarget(t *testing.T) {
 }
 
 func TestMigrationToUnprobedTargetSurvivesConfigurationChange(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.setClusterOption("enable-startup-probes", "false")
 	c.modify("resources", `<primitive id="r0"><meta_attributes id="m">`+

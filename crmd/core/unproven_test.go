@@ -27,6 +27,7 @@ func (c *cluster) wantR0ToWaitForFencing() {
 }
 
 func TestTerminateAttributeDoesNotCountAsFencing(t *testing.T) {
+	parallel(t)
 	withControl(t, "terminate is set", func(t *testing.T, requested bool) {
 		c := formedOnNode3(t, 2)
 		c.fenceOK = func(string) bool { return false }
@@ -42,7 +43,8 @@ func TestTerminateAttributeDoesNotCountAsFencing(t *testing.T) {
 }
 
 func TestStartupFencingAlsoAppliesToNodesWithAStatusEntry(t *testing.T) {
-	for name, touch := range map[string]func(c *cluster){
+	parallel(t)
+	for name, touch := range namedVariants(t, map[string]func(c *cluster){
 		"control":             func(*cluster) {},
 		"an attribute is set": func(c *cluster) { c.setAttr("node3", "standby", "on") },
 		"it visits the ring": func(c *cluster) {
@@ -52,7 +54,7 @@ func TestStartupFencingAlsoAppliesToNodesWithAStatusEntry(t *testing.T) {
 			c.runFor(time.Second)
 			c.split(map[int]int{2: 1})
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := formedOnNode3(t, 2)
 			c.fenceOK = func(string) bool { return false }
@@ -71,6 +73,7 @@ func withUnlistedNode() string {
 }
 
 func TestNodeOutsideTheNodelistIsFencedOnce(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 1, 3, withUnlistedNode()).bootAndSettle()
 	c.crashResource("r0")
 	c.runFor(time.Minute)
@@ -80,6 +83,7 @@ func TestNodeOutsideTheNodelistIsFencedOnce(t *testing.T) {
 }
 
 func TestNodeOutsideTheNodelistCanBeConfirmedDown(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 1, 3, withUnlistedNode())
 	c.fenceOK = func(string) bool { return false }
 	for i := range c.nodes {

@@ -12,6 +12,7 @@ import (
 // These tests cover monitors that have no result yet, although the executor has accepted them.
 
 func TestDelayedMonitorRunsDespiteFrequentTransitions(t *testing.T) {
+	parallel(t)
 	withAndWithout(t, "record-pending=false", func(t *testing.T, unrecorded bool) {
 		config := strings.Replace(withFastMonitors(fencedConfig()), `<op id="r0m"`, `<op id="r0m" start-delay="30s"`, 1)
 		if unrecorded {
@@ -29,6 +30,7 @@ func TestDelayedMonitorRunsDespiteFrequentTransitions(t *testing.T) {
 // starts r0 on node3. If node3 did not cancel the monitor, the monitor would report the running resource as
 // failed.
 func TestMonitorForStoppedRoleIsCanceledWhenResourceStarts(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node2", "r0")).bootAndSettle()
 	c.setMeta("r0", "migration-threshold", "1")
 	c.slow["r0 monitor"] = 15 * time.Second

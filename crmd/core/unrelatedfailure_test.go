@@ -14,6 +14,7 @@ import (
 // This test checks that a successful fencing stays valid if a second request for the same node fails. The second
 // request is made in the short time before the ring notices that the fenced machine is off.
 func TestSuccessfulFencingStaysValidAfterLaterFailure(t *testing.T) {
+	parallel(t)
 	for _, name := range []string{"confirmation", "power-off"} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 2, 3, fencedConfig()).bootAndSettle()

@@ -15,7 +15,8 @@ import (
 // different node boots, which forms a new ring. The client must not be told that the fencing has succeeded. In the
 // control case, no node boots.
 func TestFencingIsNotConfirmedJustBecauseAnotherNodeBoots(t *testing.T) {
-	for title, prepare := range map[string]func(*cluster, *simNode){
+	parallel(t)
+	for title, prepare := range namedVariants(t, map[string]func(*cluster, *simNode){
 		"member":              func(*cluster, *simNode) {},
 		"controller has died": func(c *cluster, n *simNode) { c.killCRM(n.i, time.Hour) },
 		"only in the ring": func(c *cluster, n *simNode) {
@@ -23,8 +24,8 @@ func TestFencingIsNotConfirmedJustBecauseAnotherNodeBoots(t *testing.T) {
 			c.bootWithoutController(n.i)
 			c.runFor(10 * time.Second)
 		},
-	} {
-		for variant, boots := range map[string]bool{"control": false, "fault": true} {
+	}) {
+		for variant, boots := range namedVariants(t, map[string]bool{"control": false, "fault": true}) {
 			t.Run(title+"/"+variant, func(t *testing.T) {
 				c := formedCluster(t, 640, fencedConfig())
 				c.devicesLie = true

@@ -31,6 +31,7 @@ func (n *simNode) storedCIB() *etree.Element {
 // starts with an outdated CIB and tries to fence node1. The wait_for_all option would not prevent the attempt,
 // because node2 never left the ring.
 func TestPoisonPillFailsAfterShutdownInMaintenanceMode(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 53, 2, sbdPairConfig())
 	c.twoNode = true
 	for i, n := range c.nodes {
@@ -59,6 +60,7 @@ func TestPoisonPillFailsAfterShutdownInMaintenanceMode(t *testing.T) {
 // While it boots, it enters the ring for a moment but does not receive the CIB. Node2 could still get the quorum
 // device's vote later, so node1 must leave its watchdog armed when node1 shuts down in maintenance mode.
 func TestBriefReturnOfAFencedPeerDoesNotCountAsCleanShutdown(t *testing.T) {
+	parallel(t)
 	c := newDevicePair(t, watchdogConfig())
 	first, second := c.nodes[0], c.nodes[1]
 	stored := second.storedCIB()
@@ -82,6 +84,7 @@ func TestBriefReturnOfAFencedPeerDoesNotCountAsCleanShutdown(t *testing.T) {
 // has shut down cleanly. The difference matters when node1 shuts down in maintenance mode. Node1 may disarm its
 // watchdog after a clean shutdown of node2, but not after a fencing of node2.
 func TestRestartedControllerDistinguishesFencingFromShutdown(t *testing.T) {
+	parallel(t)
 	withControl(t, "a fencing", func(t *testing.T, fenced bool) {
 		c := newDevicePair(t, watchdogConfig())
 		first, second := c.nodes[0], c.nodes[1]
@@ -113,6 +116,7 @@ func TestRestartedControllerDistinguishesFencingFromShutdown(t *testing.T) {
 // rejoins, and shuts down cleanly. After a clean shutdown, node2 does not compete for the quorum device's vote, so
 // node1 may disarm its watchdog.
 func TestWatchdogIsDisarmedIfPeerHasShutDownCleanly(t *testing.T) {
+	parallel(t)
 	c := newDevicePair(t, watchdogConfig())
 	c.crash(1)
 	c.runFor(time.Minute)
@@ -129,7 +133,8 @@ func TestWatchdogIsDisarmedIfPeerHasShutDownCleanly(t *testing.T) {
 // in maintenance mode. Node2 misses all CIB changes, but stays in the cluster because its resources are unmanaged.
 // The wait_for_all option makes no difference, because node2 never loses quorum.
 func TestWatchdogStaysArmedIfPeerHasNoCIBDaemon(t *testing.T) {
-	for _, flag := range []string{"Quorate", "WaitForAll"} {
+	parallel(t)
+	for _, flag := range variants(t, []string{"Quorate", "WaitForAll"}) {
 		t.Run("flag "+flag, func(t *testing.T) { detachDuringCIBOutageOfPeer(newDevicePair(t, watchdogConfig(), flag)) })
 	}
 }
@@ -164,6 +169,7 @@ func detachDuringCIBOutageOfPeer(c *devicePair) {
 // messaging daemon of node2 has seen node1, which satisfies wait_for_all. Node2 can therefore get quorum alone
 // later, with an outdated CIB.
 func TestWatchdogStaysArmedIfFencedPeerHasNoController(t *testing.T) {
+	parallel(t)
 	c := newDevicePair(t, watchdogConfig(), "WaitForAll")
 	first, second := c.nodes[0], c.nodes[1]
 	stored := second.storedCIB()

@@ -26,12 +26,13 @@ func (c *cluster) upgradeStack(n *simNode) {
 // This test checks that the cluster finds a resource that was left running during an upgrade, even if probes are
 // disabled. The simulation fails the test if r0 is started on a second node.
 func TestActiveServiceIsFoundAfterUpgrade(t *testing.T) {
-	for setting, disable := range map[string]func(c *cluster){
+	parallel(t)
+	for setting, disable := range namedVariants(t, map[string]func(c *cluster){
 		"resource-discovery": func(c *cluster) {
 			c.modify("constraints", `<rsc_location id="prefer-r0" resource-discovery="never"/>`)
 		},
 		"enable-startup-probes": func(c *cluster) { c.setClusterOption("enable-startup-probes", "false") },
-	} {
+	}) {
 		t.Run(setting, func(t *testing.T) {
 			c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 			disable(c)
@@ -54,6 +55,7 @@ func TestActiveServiceIsFoundAfterUpgrade(t *testing.T) {
 // executor journal from before the upgrade does not record the resource's agent, so a stop would fail and get the
 // node fenced.
 func TestResourceDeletedBeforeAnUpgradeCausesNoFencing(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.setClusterOption("maintenance-mode", "true")
 	c.runFor(time.Second)

@@ -12,6 +12,7 @@ import (
 // The simulation's checker fails these tests if a resource is started or promoted on a second node.
 
 func TestPromotionWaitsForFencingEvenIfStatusSectionIsLost(t *testing.T) {
+	parallel(t)
 	scenario := func(c *cluster, host *simNode, loses bool) {
 		c.fenceOK = func(string) bool { return false }
 		c.killCRM(host.i, time.Hour)

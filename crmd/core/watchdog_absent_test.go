@@ -9,6 +9,7 @@ import (
 )
 
 func TestWatchdogFencingWorksIfTargetRebootsWithoutController(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, watchdogConfig())
 	n := c.nodes[(c.dc().i+1)%3]
 	c.prefer(n)
@@ -23,6 +24,7 @@ func TestWatchdogFencingWorksIfTargetRebootsWithoutController(t *testing.T) {
 }
 
 func TestWatchdogFencingFailsIfWatchdogNeverFires(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, watchdogConfig())
 	n := c.nodes[(c.dc().i+1)%3]
 	c.prefer(n)

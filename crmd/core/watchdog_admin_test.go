@@ -18,8 +18,9 @@ import (
 // stack. Node3 restarts its stack in maintenance mode and leaves r0 running. Node3 is then isolated, either before
 // or after it has probed r0. The simulation fails the test if r0 runs on two nodes.
 func TestWatchdogFencingIsSafeAfterARestartInMaintenanceMode(t *testing.T) {
-	for _, everyStack := range []bool{false, true} {
-		for _, probed := range []bool{true, false} {
+	parallel(t)
+	for _, everyStack := range variants(t, []bool{false, true}) {
+		for _, probed := range variants(t, []bool{true, false}) {
 			t.Run(fmt.Sprint("all stacks ", everyStack, " probed ", probed), func(t *testing.T) {
 				c := armedCluster(t, watchdogConfig())
 				c.pinToNode3()
@@ -54,7 +55,8 @@ func TestWatchdogFencingIsSafeAfterARestartInMaintenanceMode(t *testing.T) {
 // This test checks that no resource runs on two nodes when an administrator issues random commands before and
 // after node3 is isolated.
 func TestWatchdogFencingIsSafeWhileAnAdministratorRunsCommands(t *testing.T) {
-	for seed := range uint64(12) {
+	parallel(t)
+	for seed := range variantsBelow(t, uint64(12)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			c := newCluster(t, seed, 3, withOption(watchdogConfig(), "no-quorum-policy", []string{"stop", "freeze"}[seed%2]))
 			c.bootAndSettle()
@@ -128,8 +130,9 @@ func (c *cluster) breakRingAroundNode3() {
 // This test checks that r0 is recovered safely if its stop or monitor fails on an isolated node, whatever the exit
 // code is.
 func TestWatchdogFencingIsSafeIfAStopOrMonitorFails(t *testing.T) {
-	for _, action := range []string{"stop", "monitor"} {
-		for _, code := range []int{1, 2, 3, 4, 5, 6} {
+	parallel(t)
+	for _, action := range variants(t, []string{"stop", "monitor"}) {
+		for _, code := range variants(t, []int{1, 2, 3, 4, 5, 6}) {
 			t.Run(fmt.Sprint(action, " ", code), func(t *testing.T) {
 				policy := map[string]string{"stop": "stop", "monitor": "freeze"}[action]
 				c := armedCluster(t, withOption(withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "60s"), "no-quorum-policy", policy))
@@ -146,11 +149,11 @@ func TestWatchdogFencingIsSafeIfAStopOrMonitorFails(t *testing.T) {
 // on a cluster in which node3 runs only r0 and has just lost its CIB daemon. It then checks that r0 is recovered
 // on another node.
 func forEachFencingWithoutCIB(t *testing.T, act func(c *cluster)) {
-	for name, form := range map[string]func(*testing.T) *cluster{
+	for name, form := range namedVariants(t, map[string]func(*testing.T) *cluster{
 		"control with a power switch": func(t *testing.T) *cluster { return armedCluster(t, fencedConfig()) },
 		"watchdog":                    func(t *testing.T) *cluster { return armedCluster(t, watchdogConfig()) },
 		"sbd":                         func(t *testing.T) *cluster { return withSBD(t, fencedConfig(), "lrmd") },
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := form(t)
 			n := c.nodes[2]
@@ -172,6 +175,7 @@ func forEachFencingWithoutCIB(t *testing.T, act func(c *cluster)) {
 // This test checks that the other nodes recover r0 if node3 stops r0 but cannot record the stop. Node3 has lost
 // its CIB daemon, and therefore withdraws from the cluster after the stop.
 func TestResourceFailsOverIfNodeCannotRecordItsStop(t *testing.T) {
+	parallel(t)
 	forEachFencingWithoutCIB(t, func(c *cluster) {
 		c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="-INFINITY"/>`)
 	})
@@ -180,5 +184,6 @@ func TestResourceFailsOverIfNodeCannotRecordItsStop(t *testing.T) {
 // This test checks that the other nodes recover r0 if an administrator stops the cluster stack on node3 while
 // node3's CIB daemon is down. Node3 stops r0, but cannot record the stop.
 func TestFailoverAfterShutdownWithoutCIBDaemon(t *testing.T) {
+	parallel(t)
 	forEachFencingWithoutCIB(t, func(c *cluster) { c.requestShutdown(2) })
 }

@@ -25,10 +25,11 @@ func clusterWithIdleNode3(t *testing.T, allowMigrate string) *cluster {
 // This test checks that the watchdog resets an isolated, idle node only if a resource might be migrating to that
 // node.
 func TestWatchdogResetsAnIdleNodeOnlyIfItMightBeAMigrationTarget(t *testing.T) {
+	parallel(t)
 	order := &wire.Invoke{To: 1, Action: graph.Action{
 		Operation: "migrate_to", Attributes: []graph.Attr{{Name: "CRM_meta_migrate_target", Value: "node3"}},
 	}}
-	for name, tt := range map[string]struct {
+	for name, tt := range namedVariants(t, map[string]struct {
 		allowMigrate  string
 		before, after func(*cluster)
 		resets        int
@@ -40,7 +41,7 @@ func TestWatchdogResetsAnIdleNodeOnlyIfItMightBeAMigrationTarget(t *testing.T) {
 		}},
 		"controller restarts": {allowMigrate: "true", resets: 1, after: func(c *cluster) { c.killCRM(2, 100*time.Millisecond) }},
 		"stack is stopped":    {allowMigrate: "true", resets: 1, after: func(c *cluster) { c.requestShutdown(2) }},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithIdleNode3(t, tt.allowMigrate)
 			if tt.before != nil {
@@ -58,6 +59,7 @@ func TestWatchdogResetsAnIdleNodeOnlyIfItMightBeAMigrationTarget(t *testing.T) {
 }
 
 func TestNoSecondResetAfterBootWithoutQuorum(t *testing.T) {
+	parallel(t)
 	c := clusterWithIdleNode3(t, "true")
 	c.split(map[int]int{2: 1})
 	c.runFor(20 * time.Second)
@@ -68,6 +70,7 @@ func TestNoSecondResetAfterBootWithoutQuorum(t *testing.T) {
 }
 
 func TestClusterShutdownDoesNotResetLastNode(t *testing.T) {
+	parallel(t)
 	c := clusterWithIdleNode3(t, "true")
 	for i := range c.nodes {
 		c.requestShutdown(i)

@@ -15,6 +15,7 @@ import (
 // This test checks that the cluster remembers that a lost node has no watchdog, even after the status section has
 // been erased. If the cluster forgot, it would consider the node fenced and start a second copy of r0.
 func TestClusterRemembersThatALostNodeHasNoWatchdog(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 11, 3, withOption(watchdogConfig(), "no-quorum-policy", "freeze"))
 	for i, n := range c.nodes {
 		n.noWatchdog = i == 2
@@ -39,6 +40,7 @@ func TestClusterRemembersThatALostNodeHasNoWatchdog(t *testing.T) {
 // of the minority. Each of the two nodes would feed its watchdog whenever it was idle, so neither node would be
 // reset.
 func TestMinorityStartsNothingWithWatchdogFencing(t *testing.T) {
+	parallel(t)
 	config := withOption(withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "60s"), "no-quorum-policy", "freeze")
 	config = strings.Replace(config, `<operations><op id="r0m"`, `<meta_attributes id="m"><nvpair id="m1" name="migration-threshold" value="1"/>
 <nvpair id="m2" name="failure-timeout" value="15s"/></meta_attributes><operations><op id="r0m"`, 1)
@@ -56,6 +58,7 @@ func TestMinorityStartsNothingWithWatchdogFencing(t *testing.T) {
 // shut down in maintenance mode, which disarms their watchdogs. Node1 and node2 then start without node3, where r0
 // is still running. They must not assume that node3's watchdog has reset node3.
 func TestDisarmedWatchdogIsRememberedAfterColdStart(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, watchdogConfig())
 	c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="INFINITY"/>`)
 	c.runFor(5 * time.Second)
@@ -86,6 +89,7 @@ func TestDisarmedWatchdogIsRememberedAfterColdStart(t *testing.T) {
 // isolated, and its stack restarts while the container keeps running. Node3 must still count the container as an
 // active resource. The simulation fails the test if the container runs on two nodes.
 func TestContainerNeverRunsTwiceAfterAnIsolatedNodeRestartsItsDaemons(t *testing.T) {
+	parallel(t)
 	config := strings.Replace(watchdogConfig(), "</resources>", `<bundle id="b"><podman image="web" replicas="1"/></bundle></resources>`, 1)
 	constraints := `<rsc_location id="at" rsc="b" node="node3" score="INFINITY"/>`
 	for _, r := range all {

@@ -13,6 +13,7 @@ import (
 // Each subtest uses a different way to keep the scheduler from stopping r0. The simulation
 // fails the test if r0 runs on two nodes.
 func TestLastNodeKeepsWatchdogArmedForRunningResource(t *testing.T) {
+	parallel(t)
 	option := func(name, value string) func(*cluster) {
 		return func(c *cluster) { c.dc().changeOption(name, value) }
 	}
@@ -23,7 +24,7 @@ func TestLastNodeKeepsWatchdogArmedForRunningResource(t *testing.T) {
 <nvpair id="w1" name="`+name+`" value="`+value+`"/></cluster_property_set>`)
 		c.runFor(30 * time.Second)
 	}
-	for name, hold := range map[string]func(*cluster){
+	for name, hold := range namedVariants(t, map[string]func(*cluster){
 		"control":               func(c *cluster) { c.setMeta("r0", "is-managed", "false") },
 		"have-watchdog is off":  option("have-watchdog", "false"),
 		"maintenance by a rule": func(c *cluster) { window(c, "maintenance-mode", "true") },
@@ -38,7 +39,7 @@ func TestLastNodeKeepsWatchdogArmedForRunningResource(t *testing.T) {
 		},
 		"failed stop": func(c *cluster) { c.failures["r0 stop node3"] = 1 },
 		"freeze":      option("no-quorum-policy", "freeze"),
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := armedCluster(t, watchdogConfig())
 			c.pinToNode3()
@@ -67,7 +68,8 @@ func TestLastNodeKeepsWatchdogArmedForRunningResource(t *testing.T) {
 // not be reset. If the controller considered r0 unmanaged, it would suspect that someone had started r0 on the idle
 // node by hand, and would let the watchdog reset that node.
 func TestEmptyIsManagedAttributeCausesNoWatchdogReset(t *testing.T) {
-	for name, value := range map[string]string{"control": ` value="true"`, "no value": ""} {
+	parallel(t)
+	for name, value := range namedVariants(t, map[string]string{"control": ` value="true"`, "no value": ""}) {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithResourcesOnNode1(t, watchdogConfig())
 			c.modify("resources", `<primitive id="r0"><meta_attributes id="mm"><nvpair id="mm1" name="is-managed"`+value+`/></meta_attributes></primitive>`)

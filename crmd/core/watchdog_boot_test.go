@@ -13,9 +13,10 @@ import (
 // active resource, which the node cannot stop in time. If the node were reset, it would find the same resource
 // after each boot, and might never stay up long enough to form a quorum.
 func TestWatchdogDoesNotResetNodeThatNeverHadQuorum(t *testing.T) {
+	parallel(t)
 	const meta = `<meta_attributes id="m"><nvpair id="m1" name="is-managed" value="false"/></meta_attributes>`
 	unmanaged := strings.Replace(watchdogConfig(), `<operations><op id="r0m"`, meta+`<operations><op id="r0m"`, 1)
-	for name, tt := range map[string]struct {
+	for name, tt := range namedVariants(t, map[string]struct {
 		config    string
 		active    bool
 		stopTakes time.Duration
@@ -25,7 +26,7 @@ func TestWatchdogDoesNotResetNodeThatNeverHadQuorum(t *testing.T) {
 		"slow stop":          {config: watchdogConfig(), active: true, stopTakes: 8 * time.Second},
 		"unmanaged resource": {config: unmanaged, active: true},
 		"maintenance mode":   {config: withOption(watchdogConfig(), "maintenance-mode", "true"), active: true},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 53, 3, tt.config)
 			if tt.stopTakes > 0 {
@@ -47,6 +48,7 @@ func TestWatchdogDoesNotResetNodeThatNeverHadQuorum(t *testing.T) {
 // earlier boot says that node2 has a watchdog. Node2 crashes before it has had quorum or armed its watchdog. The other
 // nodes may still rely on the old record, because node2 has started no resources.
 func TestWatchdogFencingOfNodeThatCrashedDuringStartup(t *testing.T) {
+	parallel(t)
 	const record = `<nodes><node id="2" uname="node2"><instance_attributes id="a">
 <nvpair id="a1" name="self-fence-watchdog" value="10s"/></instance_attributes></node></nodes>`
 	c := newCluster(t, 54, 5, strings.Replace(watchdogConfig(), "<nodes/>", record, 1))

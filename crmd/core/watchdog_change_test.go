@@ -32,6 +32,7 @@ func changeTimeoutWithoutNode3(t *testing.T) *cluster {
 // This test checks that watchdog fencing keeps working while a change of the watchdog timeout is pending. The change
 // cannot take effect until an absent node returns.
 func TestWatchdogFencingWorksWhileATimeoutChangeIsPending(t *testing.T) {
+	parallel(t)
 	c := changeTimeoutWithoutNode3(t)
 	c.prefer(c.nodes[1])
 	c.crash(1)
@@ -39,6 +40,7 @@ func TestWatchdogFencingWorksWhileATimeoutChangeIsPending(t *testing.T) {
 }
 
 func TestWatchdogTimeoutChangeWaitsForAbsentNode(t *testing.T) {
+	parallel(t)
 	c := changeTimeoutWithoutNode3(t)
 	wantTimeout := func(want time.Duration) {
 		if got := fencing.Armed(c.dc().core.view.NodeState("1")); got != want || c.resets > 0 {
@@ -56,7 +58,8 @@ func TestWatchdogTimeoutChangeWaitsForAbsentNode(t *testing.T) {
 // nevertheless continue to show that node3 has an armed watchdog. Otherwise the other nodes could not complete the
 // fencing.
 func TestWatchdogFencingCompletesDespiteTimeoutChange(t *testing.T) {
-	for _, timeout := range []string{"10s", "4s", "30s"} {
+	parallel(t)
+	for _, timeout := range variants(t, []string{"10s", "4s", "30s"}) {
 		t.Run(timeout, func(t *testing.T) {
 			c := armedCluster(t, watchdogConfig())
 			c.pinToNode3()

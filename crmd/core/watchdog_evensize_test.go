@@ -16,7 +16,8 @@ import (
 // cluster size is the difficult case: a four-node cluster loses quorum once two nodes have left, but it takes
 // three nodes to form a new quorum. The simulation fails the test if r0 runs on two nodes.
 func TestWatchdogFencingIsSafeAfterAManualMoveInClustersOfAnySize(t *testing.T) {
-	for _, tt := range []struct {
+	parallel(t)
+	for _, tt := range variants(t, []struct {
 		name   string
 		size   int
 		config string
@@ -25,7 +26,7 @@ func TestWatchdogFencingIsSafeAfterAManualMoveInClustersOfAnySize(t *testing.T) 
 		{"five nodes", 5, watchdogConfig()},
 		{"four nodes with a power switch", 4, fencedConfig()},
 		{"four nodes", 4, watchdogConfig()},
-	} {
+	}) {
 		t.Run(tt.name, func(t *testing.T) {
 			c := newCluster(t, 31, tt.size, tt.config).bootAndSettle()
 			for _, r := range all {

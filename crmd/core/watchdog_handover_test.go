@@ -38,7 +38,8 @@ func powerSwitchAndWatchdog() map[string]string {
 // hand, refreshes r0, and stops the cluster stack on node3. Node1 and node2 then boot without node3. The
 // simulation fails the test if r0 runs on two nodes.
 func TestWatchdogFencingFailsIfTargetShutDownWithAResourceRunning(t *testing.T) {
-	for name, tt := range map[string]struct {
+	parallel(t)
+	for name, tt := range namedVariants(t, map[string]struct {
 		config     string
 		movesFirst bool
 		cibLag     time.Duration // the delay until a node sees its own shutdown request in the CIB
@@ -47,7 +48,7 @@ func TestWatchdogFencingFailsIfTargetShutDownWithAResourceRunning(t *testing.T) 
 		"control with a power switch":   {config: fencedConfig()},
 		"control with an earlier move":  {config: watchdogConfig(), movesFirst: true},
 		"move after the others stopped": {config: watchdogConfig()},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithResourcesOnNode1(t, tt.config)
 			move := func() {
@@ -82,7 +83,8 @@ func TestWatchdogFencingFailsIfTargetShutDownWithAResourceRunning(t *testing.T) 
 // maintenance mode, and should retract the record of node3, which stays online. The retraction fails if CIB
 // updates are so slow that node2's controller stops waiting for them.
 func TestErrorIsLoggedIfAWatchdogCannotBeMarkedAsDisarmed(t *testing.T) {
-	for lag, want := range map[time.Duration]int{time.Second: 0, 7 * time.Second: 1} {
+	parallel(t)
+	for lag, want := range namedVariants(t, map[time.Duration]int{time.Second: 0, 7 * time.Second: 1}) {
 		c := clusterWithResourcesOnNode1(t, watchdogConfig())
 		c.enterMaintenance()
 		c.stopAndPowerOff(0)
@@ -99,7 +101,8 @@ func TestErrorIsLoggedIfAWatchdogCannotBeMarkedAsDisarmed(t *testing.T) {
 // mode, an administrator moves r0 to node3 by hand and reboots node1 and node2. After the reboot, node1 and node2
 // cannot reach node3. The simulation fails the test if r0 runs on two nodes.
 func TestWatchdogFencingIsSafeAfterPeersRebootInMaintenanceMode(t *testing.T) {
-	for name, config := range powerSwitchAndWatchdog() {
+	parallel(t)
+	for name, config := range namedVariants(t, powerSwitchAndWatchdog()) {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithResourcesOnNode1(t, config)
 			c.enterMaintenance()
@@ -120,7 +123,8 @@ func TestWatchdogFencingIsSafeAfterPeersRebootInMaintenanceMode(t *testing.T) {
 // administrator has moved r0 to node3 by hand. Node3 is then isolated, and its cluster stack stops before the
 // watchdog expires. The simulation fails the test if r0 runs on two nodes.
 func TestIsolatedNodeKeepsWatchdogArmedAfterManualMove(t *testing.T) {
-	for name, refreshes := range map[string]bool{"control in which node3 knows the service": true, "unknown service": false} {
+	parallel(t)
+	for name, refreshes := range namedVariants(t, map[string]bool{"control in which node3 knows the service": true, "unknown service": false}) {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithResourcesOnNode1(t, watchdogConfig())
 			c.enterMaintenance()
@@ -141,7 +145,8 @@ func TestIsolatedNodeKeepsWatchdogArmedAfterManualMove(t *testing.T) {
 // follows a cold start. All nodes shut down cleanly in maintenance mode. Node2 and node3 boot again, and node2 then
 // shuts down a second time.
 func TestIdleNodeSurvivesPeerShutdownAfterColdStart(t *testing.T) {
-	for name, startsNode1 := range map[string]bool{"control in which node1 starts too": true, "node1 stays off": false} {
+	parallel(t)
+	for name, startsNode1 := range namedVariants(t, map[string]bool{"control in which node1 starts too": true, "node1 stays off": false}) {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithResourcesOnNode1(t, watchdogConfig())
 			c.enterMaintenance()
@@ -167,6 +172,7 @@ func TestIdleNodeSurvivesPeerShutdownAfterColdStart(t *testing.T) {
 // This test checks that an isolated, idle node is not reset after a maintenance window has ended. The configuration
 // sets maintenance-mode only under a date rule that expired long ago, so all resources are managed.
 func TestIdleNodeSurvivesIsolationAfterAMaintenanceWindow(t *testing.T) {
+	parallel(t)
 	c := clusterWithResourcesOnNode1(t, watchdogConfig())
 	c.modify("crm_config", `<cluster_property_set id="window" score="10">
 <rule id="past"><date_expression id="end" operation="lt" end="2001-01-01"/></rule>
@@ -183,7 +189,8 @@ func TestIdleNodeSurvivesIsolationAfterAMaintenanceWindow(t *testing.T) {
 // node2 cannot stop before vm0. Both nodes must complete their shutdown, even if node3 also runs an unmanaged
 // resource.
 func TestFailedStopDoesNotBlockShutdownOfPeers(t *testing.T) {
-	for name, managed := range map[string]string{"control": "true", "unmanaged resource": "false"} {
+	parallel(t)
+	for name, managed := range namedVariants(t, map[string]string{"control": "true", "unmanaged resource": "false"}) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 1, 3, watchdogConfig()).withSlowStops(3, 20*time.Second).bootAndSettle()
 			c.pinToNode3()

@@ -14,7 +14,8 @@ import (
 // device. The new ring delivers no messages until the device has chosen a partition and the lost node's quorum
 // lease has expired. With a quorum disk and default settings, the wait can take 8.5 s.
 func TestWatchdogIsFedWhileWaitingForQuorumDevice(t *testing.T) {
-	for _, hold := range []time.Duration{0, 8500 * time.Millisecond, 30 * time.Second} {
+	parallel(t)
+	for _, hold := range variants(t, []time.Duration{0, 8500 * time.Millisecond, 30 * time.Second}) {
 		t.Run(hold.String(), func(t *testing.T) {
 			c := armedCluster(t, watchdogConfig())
 			for _, n := range c.nodes {

@@ -41,8 +41,9 @@ func changeOptionWithoutNode2(t *testing.T, name, value string, interrupted bool
 // timeout. If node2 gets the quorum device's vote, node2 waits only for the old timeout before it takes over the
 // resources. The simulation fails the test if a resource runs on both nodes.
 func TestWatchdogKeepsOldTimeoutIfPeerMissedChange(t *testing.T) {
-	for _, timeout := range []string{"120s", "0"} {
-		for _, interrupted := range []bool{false, true} {
+	parallel(t)
+	for _, timeout := range variants(t, []string{"120s", "0"}) {
+		for _, interrupted := range variants(t, []bool{false, true}) {
 			t.Run(fmt.Sprintf("timeout %s interrupted %t", timeout, interrupted), func(t *testing.T) {
 				c := changeOptionWithoutNode2(t, "stonith-watchdog-timeout", timeout, interrupted)
 				c.killMessaging(0, time.Hour)
@@ -60,6 +61,7 @@ func TestWatchdogKeepsOldTimeoutIfPeerMissedChange(t *testing.T) {
 // expect node1's watchdog to reset node1. The administrator then also sets stonith-enabled=false. Node1 must now
 // start all resources and must not be reset.
 func TestLoneNodeDisarmsWatchdogWhenFencingIsDisabled(t *testing.T) {
+	parallel(t)
 	c := newDevicePair(t, watchdogConfig())
 	c.crash(1)
 	c.runFor(time.Minute)

@@ -11,14 +11,15 @@ import (
 // This test checks that a restarted controller disarms the watchdog if watchdog fencing was disabled during the
 // restart. The previous controller armed the watchdog. The new controller must also not arm it again later.
 func TestRestartedControllerDisarmsUnneededWatchdog(t *testing.T) {
-	for name, meanwhile := range map[string]func(c *cluster, n *simNode){
+	parallel(t)
+	for name, meanwhile := range namedVariants(t, map[string]func(c *cluster, n *simNode){
 		"control":            func(*cluster, *simNode) {},
 		"the status is lost": func(c *cluster, _ *simNode) { c.dc().eraseStatus() },
 		"the executor restarts too": func(c *cluster, n *simNode) {
 			n.noWatchdog = true // Every attempt to feed the watchdog fails.
 			c.after(2*time.Second, func() { n.noWatchdog = false })
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := armedCluster(t, watchdogConfig())
 			dc := c.dc()
@@ -40,6 +41,7 @@ func TestRestartedControllerDisarmsUnneededWatchdog(t *testing.T) {
 // This test checks that a node disarms its watchdog even if the node does not know that the watchdog is armed. Each
 // request to feed the watchdog reaches the device, but the answer comes too late.
 func TestWatchdogIsDisarmedAfterUnansweredFeeds(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, watchdogConfig())
 	c.dc().changeOption("stonith-watchdog-timeout", "0")
 	c.runFor(30 * time.Second)

@@ -13,7 +13,8 @@ import (
 // During that second, the node must not record in the CIB that it has no watchdog, because the other nodes could
 // then never consider the node fenced.
 func TestLateWatchdogResetCountsAsFencing(t *testing.T) {
-	for _, late := range []time.Duration{-time.Millisecond, 100 * time.Millisecond, time.Second} {
+	parallel(t)
+	for _, late := range variants(t, []time.Duration{-time.Millisecond, 100 * time.Millisecond, time.Second}) {
 		t.Run(late.String(), func(t *testing.T) {
 			c := armedCluster(t, watchdogConfig())
 			c.pinToNode3()

@@ -38,14 +38,15 @@ func (c *cluster) moveByHand(rsc string, from, to *simNode) {
 // In maintenance mode, an administrator moves r0 to node3 by hand, and node3 is then isolated. The administrator
 // refreshes r0 and ends maintenance mode. The simulation fails the test if r0 runs on two nodes.
 func TestWatchdogResetsIsolatedNodeAfterManualMove(t *testing.T) {
-	for name, tt := range map[string]struct {
+	parallel(t)
+	for name, tt := range namedVariants(t, map[string]struct {
 		config       string
 		hasResources bool
 	}{
 		"control with a power switch":      {config: fencedConfig()},
 		"control with a resource on node3": {config: watchdogConfig(), hasResources: true},
 		"idle node":                        {config: watchdogConfig()},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithResourcesOnNode1(t, tt.config)
 			if tt.hasResources {
@@ -73,7 +74,8 @@ func TestWatchdogResetsIsolatedNodeAfterManualMove(t *testing.T) {
 // r0 running, so the CIB shows r0 as active on node3. Node3 is then isolated, and its watchdog must reset the
 // node. The simulation fails the test if r0 runs on two nodes.
 func TestWatchdogResetsAnIsolatedNodeThatRunsAManuallyMovedResource(t *testing.T) {
-	for name, refreshes := range map[string]bool{"control in which a probe finds it": true, "only the monitor finds it": false} {
+	parallel(t)
+	for name, refreshes := range namedVariants(t, map[string]bool{"control in which a probe finds it": true, "only the monitor finds it": false}) {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithResourcesOnNode1(t, watchdogConfig())
 			c.modify("resources", `<primitive id="r0"><operations><op id="r0s" name="monitor" interval="11s" role="Stopped"/></operations></primitive>`)
@@ -119,7 +121,8 @@ func (c *cluster) showsActive(rsc, node string) bool {
 // after a reboot. Node3 reboots in maintenance mode, and an administrator starts r0 there again. Node3 is isolated
 // before the administrator refreshes r0. The simulation fails the test if r0 runs on two nodes.
 func TestWatchdogResetsAnIsolatedNodeThatRunsAManuallyStartedService(t *testing.T) {
-	for name, config := range map[string]string{"control with a power switch": fencedConfig(), "watchdog": watchdogConfig()} {
+	parallel(t)
+	for name, config := range namedVariants(t, map[string]string{"control with a power switch": fencedConfig(), "watchdog": watchdogConfig()}) {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithResourcesOnNode1(t, config)
 			c.pinToNode3()

@@ -17,6 +17,7 @@ import (
 // the CIB. The controller might crash repeatedly before it joins the process group. The other nodes then never see the
 // controller, and yet the watchdog never fires.
 func TestWatchdogFencingFailsIfTargetHasNoLease(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, 31, 3, watchdogConfig())
 	old := c.nodes[2]
 	for i := range c.nodes {

@@ -14,6 +14,7 @@ import (
 // This test checks that a node returns to service after its watchdog fencing has failed. A client asks to fence
 // node3 when node3 has booted but has not armed its watchdog yet, so nothing resets the node.
 func TestNodeIsUsableAfterFailedWatchdogFencing(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
 	c.crash(2)
@@ -38,6 +39,7 @@ func TestNodeIsUsableAfterFailedWatchdogFencing(t *testing.T) {
 // This test checks the answer to a client that has requested a watchdog fencing. The target is reset, and rejoins
 // before the fencing has ended. If the answer is an error, the error message must contain "may have been reset".
 func TestWatchdogFencingErrorMentionsPossibleReset(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, watchdogConfig())
 	d := c.dc()
 	target := (d.i + 1) % 3
@@ -56,6 +58,7 @@ func TestWatchdogFencingErrorMentionsPossibleReset(t *testing.T) {
 // A node that never armed its watchdog must not touch the device at shutdown. Opening a watchdog device arms it, and
 // some drivers cannot be disarmed again.
 func TestShutdownDoesNotOpenUnarmedWatchdog(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 52, withOption(watchdogConfig(), "no-quorum-policy", "ignore"))
 	c.runFor(5 * time.Second)
 	c.requestShutdown(2)

@@ -39,6 +39,7 @@ func (c *cluster) isolateSilently(n *simNode, d time.Duration) {
 }
 
 func TestWatchdogResetsAnIsolatedNodeDuringARefresh(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, watchdogConfig())
 	n := c.nodeRunning("r0")
 	c.isolateSilently(n, time.Hour)
@@ -47,6 +48,7 @@ func TestWatchdogResetsAnIsolatedNodeDuringARefresh(t *testing.T) {
 }
 
 func TestDelayedStartDoesNotRunAfterWatchdogFencing(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, watchdogConfig())
 	idle := c.nodes[(c.dc().i+1)%3]
 	c.setAttr(idle.name, "standby", "on")
@@ -69,6 +71,7 @@ func TestDelayedStartDoesNotRunAfterWatchdogFencing(t *testing.T) {
 }
 
 func TestWatchdogFencingWaitsUntilLongLeaseExpires(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, watchdogConfig())
 	n := c.nodeRunning("r0")
 	n.handleEvent(step.RingTimeouts{Token: 30 * time.Second, Consensus: 36 * time.Second})
@@ -78,7 +81,8 @@ func TestWatchdogFencingWaitsUntilLongLeaseExpires(t *testing.T) {
 }
 
 func TestIsolatedNodeCannotDisarmWatchdogByChangingOptions(t *testing.T) {
-	for _, option := range [][2]string{{"stonith-watchdog-timeout", "0"}, {"no-quorum-policy", "ignore"}} {
+	parallel(t)
+	for _, option := range variants(t, [][2]string{{"stonith-watchdog-timeout", "0"}, {"no-quorum-policy", "ignore"}}) {
 		c := armedCluster(t, withOption(watchdogConfig(), "no-quorum-policy", "freeze"))
 		n := c.nodeRunning("r0")
 		c.split(map[int]int{n.i: 1})
@@ -89,6 +93,7 @@ func TestIsolatedNodeCannotDisarmWatchdogByChangingOptions(t *testing.T) {
 }
 
 func TestSettingTimeoutToZeroDisarmsWatchdog(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, watchdogConfig())
 	c.dc().changeOption("stonith-watchdog-timeout", "0")
 	c.runFor(time.Minute)
@@ -100,6 +105,7 @@ func TestSettingTimeoutToZeroDisarmsWatchdog(t *testing.T) {
 // This test checks that watchdog fencing succeeds if stonith-watchdog-timeout is lowered just after the target has
 // crashed.
 func TestWatchdogFencingAfterTimeoutIsLowered(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "120s"))
 	n := c.nodes[(c.dc().i+1)%3]
 	c.crash(n.i)
@@ -108,6 +114,7 @@ func TestWatchdogFencingAfterTimeoutIsLowered(t *testing.T) {
 }
 
 func TestWatchdogCountsAsDisarmedIfDeviceRejectsTimeout(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, watchdogConfig())
 	n := c.nodes[0]
 	n.noWatchdog = true
@@ -119,6 +126,7 @@ func TestWatchdogCountsAsDisarmedIfDeviceRejectsTimeout(t *testing.T) {
 }
 
 func TestSilentlyIsolatedNodeMayNotRunWithoutItsSBDDisks(t *testing.T) {
+	parallel(t)
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.setRingTimeouts(30 * time.Second)
 	c.deadDevice = "fence"

@@ -17,6 +17,7 @@ import (
 // would with a full disk, so node3 refuses to start resources. The status must show the reason until the
 // correction succeeds.
 func TestStatusShowsReasonForRefusedStarts(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
 	c.crash(2)

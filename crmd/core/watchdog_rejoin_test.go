@@ -14,12 +14,13 @@ import (
 // is joining. In the critical case, the controller already knows which node is the DC, but has not received the
 // DC's join offer. Feeding is allowed because the watchdog lease of the previous controller is still valid.
 func TestRestartedControllerFeedsWatchdogWhileJoining(t *testing.T) {
+	parallel(t)
 	const token = 10 * time.Second
-	for name, pausesAt := range map[string]func(*wire.Message) bool{
+	for name, pausesAt := range namedVariants(t, map[string]func(*wire.Message) bool{
 		"before the votes": func(m *wire.Message) bool { return m.Vote != nil },
 		"before the offer": func(m *wire.Message) bool { return m.Offer != nil },
 		"after the offer":  func(m *wire.Message) bool { return m.JoinAck != nil },
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := armedCluster(t, watchdogConfig())
 			c.setRingTimeouts(token)

@@ -33,6 +33,7 @@ func (n *simNode) eraseStatus() {
 // This test checks that node3 leaves its watchdog armed if it shuts down in maintenance mode after its messaging
 // daemon has died. Without that daemon, node3 cannot tell the other nodes to stop relying on its watchdog.
 func TestShutdownWithoutMessagingDaemonLeavesWatchdogArmed(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "30s"))
 	c.setRingTimeouts(3 * time.Second)
 	c.pinToNode3()
@@ -49,6 +50,7 @@ func TestShutdownWithoutMessagingDaemonLeavesWatchdogArmed(t *testing.T) {
 // This test checks that a partition during a shutdown in maintenance mode is safe. Node3, which runs r0, is
 // isolated just as the DC tells it to leave. After maintenance mode ends, r0 must not run on two nodes.
 func TestPartitionDuringMaintenanceShutdownIsSafe(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
 	c.dc().changeOption("maintenance-mode", "true")
@@ -72,6 +74,7 @@ func TestPartitionDuringMaintenanceShutdownIsSafe(t *testing.T) {
 // as armed. However, node3 has recorded in the configuration that it has stopped fencing itself. After node1
 // merges with node2, the cluster must rely on the configuration.
 func TestDisarmedWatchdogIsRememberedDespiteOutdatedStatus(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
 	c.setAttr("node1", "standby", "on")
@@ -106,6 +109,7 @@ func TestDisarmedWatchdogIsRememberedDespiteOutdatedStatus(t *testing.T) {
 // node has recorded in the CIB that it has no SBD watcher. The fencing must fail even if the status section is
 // lost while the node is isolated.
 func TestMissingSBDWatcherIsRememberedAfterStatusLoss(t *testing.T) {
+	parallel(t)
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
 	c.nodes[2].sbd.watcher = ""
 	c.pinToNode3()
@@ -120,6 +124,7 @@ func TestMissingSBDWatcherIsRememberedAfterStatusLoss(t *testing.T) {
 }
 
 func TestRefreshWithoutQuorumNeverRunsResourceTwice(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, withOption(withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "60s"), "no-quorum-policy", "freeze"))
 	c.pinToNode3()
 	n := c.nodes[2]
@@ -132,6 +137,7 @@ func TestRefreshWithoutQuorumNeverRunsResourceTwice(t *testing.T) {
 }
 
 func TestMessagingOutageInMaintenanceCausesWatchdogReset(t *testing.T) {
+	parallel(t)
 	c := armedCluster(t, withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "30s"))
 	c.setRingTimeouts(3 * time.Second)
 	c.pinToNode3()

@@ -32,15 +32,16 @@ func pairWithRemote(t *testing.T, onNode2 bool) *devicePair {
 // remote node, and node2 then crashes. Node1 regains quorum with a status section that shows r0 as stopped on the
 // remote node. The simulation fails the test if r0 runs on two nodes.
 func TestNodeThatRegainsQuorumDistrustsOldStatusOfRemoteNodes(t *testing.T) {
-	for name, regainQuorum := range map[string]func(*devicePair){
+	parallel(t)
+	for name, regainQuorum := range namedVariants(t, map[string]func(*devicePair){
 		"remote node is reachable":   func(*devicePair) {},
 		"remote node is unreachable": func(c *devicePair) { c.cutRemote(c.remote("far"), time.Hour) },
 		"peer reboots and rejoins": func(c *devicePair) {
 			c.part = map[int]int{}
 			c.boot(1)
 		},
-	} {
-		for _, state := range []string{"connected to node1", "connected to node2", "disconnected"} {
+	}) {
+		for _, state := range variants(t, []string{"connected to node1", "connected to node2", "disconnected"}) {
 			if state == "disconnected" && name == "peer reboots and rejoins" {
 				// Skip this case. It depends on the code that merges two CIBs, and the simulation does not run that
 				// code.
@@ -76,6 +77,7 @@ func TestNodeThatRegainsQuorumDistrustsOldStatusOfRemoteNodes(t *testing.T) {
 // quorum device's vote for a minute and then regains it. During that minute, another partition could have started
 // resources on the remote node. Node1 must therefore fence the remote node again.
 func TestOfflineRemoteNodeDoesNotBlockRecovery(t *testing.T) {
+	parallel(t)
 	c := pairWithRemote(t, false)
 	c.crashRemote(c.remote("far"))
 	c.runFor(5 * time.Minute)

@@ -15,8 +15,9 @@ import (
 // controller that restarts during that pause cannot renew the lease, because renewal requires its own messages to
 // come back through the ring.
 func TestNewControllerFeedsWatchdogDuringMembershipChange(t *testing.T) {
+	parallel(t)
 	const token = 10 * time.Second
-	for name, restart := range map[string]bool{"same controller": false, "restarted controller": true} {
+	for name, restart := range namedVariants(t, map[string]bool{"same controller": false, "restarted controller": true}) {
 		t.Run(name, func(t *testing.T) {
 			c := armedCluster(t, watchdogConfig())
 			c.setRingTimeouts(token)
@@ -39,6 +40,7 @@ func TestNewControllerFeedsWatchdogDuringMembershipChange(t *testing.T) {
 }
 
 func TestRestartedControllerDoesNotExtendTheLease(t *testing.T) {
+	parallel(t)
 	const token = 10 * time.Second
 	c := armedCluster(t, watchdogConfig())
 	c.setRingTimeouts(token)

@@ -19,7 +19,8 @@ import (
 // forms a quorum with the target, so the target feeds its watchdog again. The third node returns before the DC's
 // ring has timed out, so the DC never sees a loss of quorum.
 func TestWatchdogFencingStartsOverIfTargetRegainsQuorum(t *testing.T) {
-	for name, visits := range map[string]bool{"control": false, "visit": true} {
+	parallel(t)
+	for name, visits := range namedVariants(t, map[string]bool{"control": false, "visit": true}) {
 		t.Run(name, func(t *testing.T) {
 			config := withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "60s")
 			c := armedCluster(t, withOption(config, "no-quorum-policy", "freeze"))
@@ -77,7 +78,8 @@ func (c *cluster) mergeCIBs(a, b *simNode) {
 // the token timeout, which makes the lease longer. The other nodes read the lease's length from the CIB. If the node
 // used the longer lease before the CIB showed it, the other nodes would not wait long enough for the node's reset.
 func TestWatchdogLeaseGrowsOnlyAfterCIBIsUpdated(t *testing.T) {
-	for name, writeTakes := range map[string]time.Duration{"control": 0, "slow write": 3 * time.Second} {
+	parallel(t)
+	for name, writeTakes := range namedVariants(t, map[string]time.Duration{"control": 0, "slow write": 3 * time.Second}) {
 		t.Run(name, func(t *testing.T) {
 			c := armedCluster(t, watchdogConfig())
 			n := c.nodes[(c.dc().i+1)%3]

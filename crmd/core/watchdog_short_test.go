@@ -11,8 +11,9 @@ import (
 // This test checks that a restarted controller feeds the watchdog in time, even if the watchdog timeout is short.
 // The controller restarts just as the ring pauses, so it cannot receive a join offer.
 func TestRestartedControllerFeedsWatchdogWithinShortTimeout(t *testing.T) {
+	parallel(t)
 	const token = 10 * time.Second
-	for _, wait := range []string{"4s", "6s", "8s"} {
+	for _, wait := range variants(t, []string{"4s", "6s", "8s"}) {
 		t.Run(wait, func(t *testing.T) {
 			c := armedCluster(t, withOption(fencedConfig(), "stonith-watchdog-timeout", wait))
 			c.setRingTimeouts(token)

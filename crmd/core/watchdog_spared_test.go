@@ -37,8 +37,9 @@ const unguardedWarning = "the other nodes might count this node as fenced and st
 // If node3 has had quorum since the reboot, its watchdog is armed and must reset node3 when node3 is isolated
 // again. If node3 has never had quorum, the watchdog is not armed, and node3 must log a warning.
 func TestWarningIfServiceRunsWithoutArmedWatchdog(t *testing.T) {
+	parallel(t)
 	withQuorum := map[string]bool{"node3 had quorum once": true, "node3 never had quorum": false}
-	for name, hadQuorum := range withQuorum {
+	for name, hadQuorum := range namedVariants(t, withQuorum) {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithResourcesOnNode1(t, watchdogConfig())
 			n := c.nodes[2]
@@ -75,6 +76,7 @@ func TestWarningIfServiceRunsWithoutArmedWatchdog(t *testing.T) {
 // node3 shuts down again, it must warn that the other nodes might start r0 too. Node3 must not log that its
 // watchdog stays armed.
 func TestShutdownWarnsThatWatchdogIsNotArmed(t *testing.T) {
+	parallel(t)
 	c := clusterWithResourcesOnNode1(t, watchdogConfig())
 	n := c.nodes[2]
 	c.enterMaintenance()
@@ -102,7 +104,8 @@ func TestShutdownWarnsThatWatchdogIsNotArmed(t *testing.T) {
 // confirms that node2 is down, and starts r0 on node1 by hand. Node1 then loses its network, and node2 boots and
 // gets the device's vote. The simulation fails the test if r0 runs on both nodes.
 func TestWatchdogStaysArmedIfFencedPeerCouldReturn(t *testing.T) {
-	for name, tt := range map[string]struct {
+	parallel(t)
+	for name, tt := range namedVariants(t, map[string]struct {
 		config              string
 		confirms, refreshes bool
 	}{
@@ -110,7 +113,7 @@ func TestWatchdogStaysArmedIfFencedPeerCouldReturn(t *testing.T) {
 		"control in which node2 is not confirmed": {config: watchdogConfig()},
 		"control in which node1 knows r0":         {config: watchdogConfig(), confirms: true, refreshes: true},
 		"node2 counts as fenced":                  {config: watchdogConfig(), confirms: true},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 51, 2, tt.config)
 			first, second := c.nodes[0], c.nodes[1]

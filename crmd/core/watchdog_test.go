@@ -64,7 +64,8 @@ func (c *cluster) wantReadiness(text string) {
 }
 
 func TestWatchdogFencingRequiresAnArmedWatchdog(t *testing.T) {
-	for _, armed := range []bool{true, false} {
+	parallel(t)
+	for _, armed := range variants(t, []bool{true, false}) {
 		c := newCluster(t, 11, 3, watchdogConfig())
 		for i, n := range c.nodes {
 			n.noWatchdog = !armed
@@ -82,6 +83,7 @@ func TestWatchdogFencingRequiresAnArmedWatchdog(t *testing.T) {
 }
 
 func TestWatchdogDoesNotResetAHealthyNode(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 12, watchdogConfig())
 	for _, event := range []func(){
 		func() { c.killCRM(0, time.Second) }, func() { c.split(map[int]int{0: 1}) }, c.heal, func() { c.requestShutdown(1) },
@@ -95,6 +97,7 @@ func TestWatchdogDoesNotResetAHealthyNode(t *testing.T) {
 }
 
 func TestRandomFaultsAreSafeWithWatchdogs(t *testing.T) {
+	parallel(t)
 	forEachSeed(t, *simSeeds/6, func(t *testing.T, seed uint64) {
 		c := newCluster(t, seed, 3+int(seed%3), watchdogConfig())
 		c.runRandomFaults(c.injectFault)
@@ -102,6 +105,7 @@ func TestRandomFaultsAreSafeWithWatchdogs(t *testing.T) {
 }
 
 func TestPeriodicCheckDetectsABrokenFenceDevice(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 13, fencedConfig())
 	graphs := c.graphs
 	c.wantReadiness("is not proven")
@@ -116,6 +120,7 @@ func TestPeriodicCheckDetectsABrokenFenceDevice(t *testing.T) {
 }
 
 func TestCleanupOfAFenceDeviceChecksItAgain(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 13, fencedConfig())
 	c.deadDevice = "fence"
 	c.runFor(2 * time.Minute)
@@ -141,7 +146,8 @@ func (n *simNode) delayRingInput(d time.Duration) {
 }
 
 func TestWatchdogResetsASilentlyPartitionedNode(t *testing.T) {
-	for _, token := range []time.Duration{500 * time.Millisecond, 3 * time.Second, 30 * time.Second} {
+	parallel(t)
+	for _, token := range variants(t, []time.Duration{500 * time.Millisecond, 3 * time.Second, 30 * time.Second}) {
 		c := formedCluster(t, 14, watchdogConfig())
 		c.setRingTimeouts(token)
 		c.runFor(5 * time.Second)
@@ -153,6 +159,7 @@ func TestWatchdogResetsASilentlyPartitionedNode(t *testing.T) {
 }
 
 func TestWatchdogIsFedDuringMembershipChange(t *testing.T) {
+	parallel(t)
 	const token = 10 * time.Second
 	c := formedCluster(t, 15, watchdogConfig())
 	c.setRingTimeouts(token)
@@ -166,7 +173,8 @@ func TestWatchdogIsFedDuringMembershipChange(t *testing.T) {
 }
 
 func TestControllerCrashLoopCausesWatchdogReset(t *testing.T) {
-	for _, lifetime := range []time.Duration{time.Millisecond, time.Second, 4 * time.Second} {
+	parallel(t)
+	for _, lifetime := range variants(t, []time.Duration{time.Millisecond, time.Second, 4 * time.Second}) {
 		c := formedCluster(t, 16, watchdogConfig())
 		c.runFor(5 * time.Second)
 		victim := c.nodes[(c.dc().i+1)%3]

@@ -15,7 +15,8 @@ import (
 // after another while r0 is unmanaged. Node3 is the last, and it leaves r0 running and disarms its watchdog. Node1
 // and node2 then boot without node3. The simulation fails the test if r0 runs on two nodes.
 func TestNodeThatDisarmedItsWatchdogDoesNotCountAsFenced(t *testing.T) {
-	for name, setManaged := range map[string]func(c *cluster, managed bool){
+	parallel(t)
+	for name, setManaged := range namedVariants(t, map[string]func(c *cluster, managed bool){
 		"is-managed":       func(c *cluster, managed bool) { c.setMeta("r0", "is-managed", fmt.Sprint(managed)) },
 		"maintenance-mode": func(c *cluster, managed bool) { c.nodes[0].changeOption("maintenance-mode", fmt.Sprint(!managed)) },
 		"misspelled is-managed": func(c *cluster, managed bool) {
@@ -32,7 +33,7 @@ func TestNodeThatDisarmedItsWatchdogDoesNotCountAsFenced(t *testing.T) {
 				return o.apply(cib.Request{Op: cib.OpDeleteAll, XPath: "//configuration//*[@id='r0' or @rsc='r0']"})
 			})
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := armedCluster(t, watchdogConfig())
 			c.pinToNode3()
@@ -59,6 +60,7 @@ func TestNodeThatDisarmedItsWatchdogDoesNotCountAsFenced(t *testing.T) {
 // This test checks that the idle node3 is not reset if it loses quorum only because node1 and node2 shut down in
 // maintenance mode.
 func TestIdleNodeSurvivesPeerShutdownsDuringMaintenance(t *testing.T) {
+	parallel(t)
 	c := clusterWithResourcesOnNode1(t, watchdogConfig())
 	c.nodes[0].changeOption("maintenance-mode", "true")
 	c.runFor(5 * time.Second)
@@ -70,6 +72,7 @@ func TestIdleNodeSurvivesPeerShutdownsDuringMaintenance(t *testing.T) {
 }
 
 func TestIdleNodeSurvivesIsolationAfterMaintenance(t *testing.T) {
+	parallel(t)
 	c := clusterWithResourcesOnNode1(t, watchdogConfig())
 	for _, on := range []string{"true", "false"} {
 		c.nodes[0].changeOption("maintenance-mode", on)

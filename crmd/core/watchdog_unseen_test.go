@@ -31,10 +31,11 @@ func loseAllNodesInMaintenance(t *testing.T) *cluster {
 // maintenance mode. Node3 boots without contact to the other nodes, so it does not arm its watchdog. An
 // administrator then starts r0 on node3 by hand.
 func TestWatchdogFencingFailsIfTargetBootedAloneInMaintenanceMode(t *testing.T) {
-	for name, boot := range map[string]func(*cluster, int){
+	parallel(t)
+	for name, boot := range namedVariants(t, map[string]func(*cluster, int){
 		"its stack has no quorum":  (*cluster).boot,
 		"its stack is not started": (*cluster).bootWithoutController,
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c := loseAllNodesInMaintenance(t)
 			boot(c, 2)
@@ -54,6 +55,7 @@ func TestWatchdogFencingFailsIfTargetBootedAloneInMaintenanceMode(t *testing.T) 
 // cluster has quorum. The CIB still shows node3's watchdog as armed, and only a node with quorum can retract that
 // record. When maintenance mode ends, node1 is the only node that has started its cluster stack.
 func TestWatchdogFencingFailsIfMaintenanceEndedWithoutQuorum(t *testing.T) {
+	parallel(t)
 	c := loseAllNodesInMaintenance(t)
 	c.bootWithoutController(2)
 	c.startUnmanagedService("r0", c.nodes[2])
@@ -67,6 +69,7 @@ func TestWatchdogFencingFailsIfMaintenanceEndedWithoutQuorum(t *testing.T) {
 }
 
 func TestResourcesStartAfterAbsentNodeIsConfirmedDown(t *testing.T) {
+	parallel(t)
 	c := loseAllNodesInMaintenance(t)
 	c.boot(0)
 	c.boot(1)
@@ -79,6 +82,7 @@ func TestResourcesStartAfterAbsentNodeIsConfirmedDown(t *testing.T) {
 // This test checks that watchdog fencing works against a node that joined late. Node3 is absent during a cold start in
 // maintenance mode. It joins the cluster later, and then crashes. The fencing of node3 must succeed.
 func TestWatchdogCanFenceNodeThatJoinedDuringMaintenance(t *testing.T) {
+	parallel(t)
 	c := loseAllNodesInMaintenance(t)
 	c.boot(0)
 	c.boot(1)
@@ -100,6 +104,7 @@ func TestWatchdogCanFenceNodeThatJoinedDuringMaintenance(t *testing.T) {
 // cluster stack on node3. Node1 and node2 then boot without node3. The simulation fails the test if r0 runs on two
 // nodes.
 func TestWatchdogFencingIsSafeIfTheCIBWronglyShowsAnArmedWatchdog(t *testing.T) {
+	parallel(t)
 	c := clusterWithResourcesOnNode1(t, watchdogConfig())
 	stop := func(n *simNode, lag time.Duration) {
 		n.last["cib"] = c.now + lag

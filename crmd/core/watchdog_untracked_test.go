@@ -16,7 +16,8 @@ import (
 // CIB. The configuration of the other nodes still contains r0, so the watchdog must reset node3. The simulation
 // fails the test if r0 runs on two nodes.
 func TestWatchdogResetsIsolatedNodeDespiteResourceDeletion(t *testing.T) {
-	for title, deletes := range map[string]bool{"control": false, "deletion": true} {
+	parallel(t)
+	for title, deletes := range namedVariants(t, map[string]bool{"control": false, "deletion": true}) {
 		t.Run(title, func(t *testing.T) {
 			c := armedCluster(t, withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "60s"))
 			for _, r := range all[1:] {

@@ -43,7 +43,8 @@ func witnessedPair(t *testing.T) (c *cluster, giveVote func(messaging.NodeID)) {
 // watchdog does not reset it, and it keeps its outdated CIB. The vote then returns to node1. The simulation fails
 // the test if a resource runs on both nodes.
 func TestNodeFencesPeerAfterRegainingVoteOfQuorumDevice(t *testing.T) {
-	for name, leave := range map[string]func(*cluster){
+	parallel(t)
+	for name, leave := range namedVariants(t, map[string]func(*cluster){
 		"peer was fenced": func(c *cluster) {
 			c.split(map[int]int{1: 1})
 			c.runFor(time.Minute)
@@ -63,7 +64,7 @@ func TestNodeFencesPeerAfterRegainingVoteOfQuorumDevice(t *testing.T) {
 			n.startCRM()
 			c.runFor(time.Minute)
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c, giveVote := witnessedPair(t)
 			leave(c)
@@ -77,6 +78,7 @@ func TestNodeFencesPeerAfterRegainingVoteOfQuorumDevice(t *testing.T) {
 }
 
 func TestBriefQuorumDeviceOutageCausesNoFencing(t *testing.T) {
+	parallel(t)
 	c, giveVote := witnessedPair(t)
 	c.requestShutdown(1)
 	c.runFor(5 * time.Second)
@@ -92,6 +94,7 @@ func TestBriefQuorumDeviceOutageCausesNoFencing(t *testing.T) {
 }
 
 func TestLongQuorumDeviceOutageDoesNotResetIdleNode(t *testing.T) {
+	parallel(t)
 	c, giveVote := witnessedPair(t)
 	c.modify("resources", `<primitive id="r0"><meta_attributes id="m"><nvpair id="m1" name="allow-migrate" value="true"/></meta_attributes></primitive>`)
 	c.requestShutdown(1)
@@ -112,6 +115,7 @@ func TestLongQuorumDeviceOutageDoesNotResetIdleNode(t *testing.T) {
 // device's vote at once, so node1 never sees a loss of quorum. Node1 must still fence node2 before node1 starts
 // any resource.
 func TestNodeFencesAbsentPeerAfterMessagingOutage(t *testing.T) {
+	parallel(t)
 	c, giveVote := witnessedPair(t)
 	idle, peer := c.nodes[0], c.nodes[1]
 	c.setAttr(idle.name, "standby", "on")

@@ -17,8 +17,10 @@ import (
 // The DC needs several CIB writes to record the loss of a node. This test checks that the node's resources are
 // recovered even if any one of those writes fails.
 func TestFailoverToleratesAnyFailedCIBWrite(t *testing.T) {
-	for _, config := range []string{unfencedConfig(), fencedConfig()} {
-		for nth := 1; nth <= 6; nth++ {
+	parallel(t)
+	for _, config := range variants(t, []string{unfencedConfig(), fencedConfig()}) {
+		for skipped := range variantsBelow(t, 6) {
+			nth := skipped + 1
 			c := formedCluster(t, 1200+uint64(nth), config)
 			lost := int(c.runningOn("r0")[4] - '1')
 			writes := 0
@@ -38,6 +40,7 @@ func TestFailoverToleratesAnyFailedCIBWrite(t *testing.T) {
 // returns a CIB version, and the DC waits until its copy of the CIB has that version. If the CIB is replaced after
 // the write, for example in a merge, the copy might never reach that version.
 func TestDCDoesNotWaitForeverForCIBVersion(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 1210, withFastMonitors(unfencedConfig()))
 	c.dc().handleEvent(step.WriteDone{Token: 1 << 40, Version: cib.Version{Epoch: 1 << 30}})
 	c.crashResource("r0")
@@ -47,6 +50,7 @@ func TestDCDoesNotWaitForeverForCIBVersion(t *testing.T) {
 // This test checks that a failed join is retried once a second, and not in a busy loop. The join fails because the
 // joining node cannot write its operation history to the CIB.
 func TestFailedJoinIsRetriedOncePerSecond(t *testing.T) {
+	parallel(t)
 	c := formedCluster(t, 1220, unfencedConfig())
 	n := c.nodes[(c.dc().i+1)%3]
 	refuse, confirms := true, 0
@@ -71,7 +75,9 @@ func TestFailedJoinIsRetriedOncePerSecond(t *testing.T) {
 
 // A node needs several CIB writes to rejoin after a shutdown. It must rejoin no matter which of those writes fails.
 func TestNodeRejoinsDespiteAnyRefusedCIBWrite(t *testing.T) {
-	for nth := 1; nth <= 16; nth++ {
+	parallel(t)
+	for skipped := range variantsBelow(t, 16) {
+		nth := skipped + 1
 		c := formedCluster(t, 1230+uint64(nth), unfencedConfig())
 		n := c.nodes[(c.dc().i+1)%3]
 		n.shutDown()
@@ -96,8 +102,10 @@ func TestNodeRejoinsDespiteAnyRefusedCIBWrite(t *testing.T) {
 // Deleting a rebooted node's transient attributes takes several CIB writes. The attributes must be deleted no matter
 // which of those writes fails.
 func TestAttributesAreDeletedDespiteRefusedCIBWrite(t *testing.T) {
-	for nth := 1; nth <= 12; nth++ {
-		for _, back := range []time.Duration{1200 * time.Millisecond, 6 * time.Second} {
+	parallel(t)
+	for skipped := range variantsBelow(t, 12) {
+		nth := skipped + 1
+		for _, back := range variants(t, []time.Duration{1200 * time.Millisecond, 6 * time.Second}) {
 			c := formedCluster(t, 1290+uint64(nth), unfencedConfig())
 			n := c.nodes[(c.dc().i+1)%3]
 			c.dc().write(0, func(o *simNode) (cib.Version, error) {
@@ -122,7 +130,9 @@ func TestAttributesAreDeletedDespiteRefusedCIBWrite(t *testing.T) {
 
 // Forming a cluster takes several CIB writes. The cluster must form no matter which of those writes fails.
 func TestClusterFormsDespiteAnyRefusedCIBWrite(t *testing.T) {
-	for nth := 1; nth <= 30; nth++ {
+	parallel(t)
+	for skipped := range variantsBelow(t, 30) {
+		nth := skipped + 1
 		c := newCluster(t, 1250+uint64(nth), 3, unfencedConfig())
 		writes := 0
 		c.dropWrite = func(*simNode, cib.Request) bool {
@@ -143,6 +153,7 @@ func TestClusterFormsDespiteAnyRefusedCIBWrite(t *testing.T) {
 // This test checks that the DC keeps trying to delete a removed node from the CIB if the CIB refuses the first
 // attempts.
 func TestNodeRemovalIsRetriedAfterAFailedWrite(t *testing.T) {
+	parallel(t)
 	for _, entry := range []string{"/nodes/node", "/status/node_state"} {
 		c := formedCluster(t, 2440, unfencedConfig())
 		n := c.nodes[(c.dc().i+1)%3]
