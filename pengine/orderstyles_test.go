@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
@@ -38,8 +39,11 @@ func minimumOrders(a, b resourceKind) map[string]string {
 
 func TestOrderingHoldsWithRequireAllFalse(t *testing.T) {
 	off := pairClone("off", pairPrimitive("off1"), "promotable", "true", "target-role", "Stopped")
-	for _, a := range resourceKinds("a") {
-		for _, b := range resourceKinds("b") {
+	for i, a := range resourceKinds("a") {
+		for j, b := range resourceKinds("b") {
+			if (i+j)%tier.Pick(4, 1) != 0 {
+				continue
+			}
 			for style, order := range minimumOrders(a, b) {
 				t.Run(a.name+"/"+b.name+"/"+style, func(t *testing.T) {
 					settled := newOrderedPair(t, b.xml+a.xml+off+pairPrimitive("c"), a.action, b.action, beforeFirst)

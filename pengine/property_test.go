@@ -8,6 +8,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"runtime/debug"
 	"strconv"
 	"strings"
 	"testing"
@@ -17,6 +18,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/pengine/sched"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
@@ -25,6 +27,7 @@ import (
 // TestMain sets a fixed seed for rapid, so that a failure is caused by a code change and not by
 // chance. Use -rapid.seed and -rapid.checks to explore more cases.
 func TestMain(m *testing.M) {
+	debug.SetGCPercent(800) // The tests allocate quickly and retain little.
 	flag.Parse()
 	if f := flag.Lookup("rapid.seed"); f != nil && f.Value.String() == f.DefValue {
 		if err := f.Value.Set("20261120"); err != nil {
@@ -34,11 +37,11 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// setMinChecks raises the number of random cases that package rapid generates for one test. It has no effect with
-// -short or with a nondefault -rapid.checks.
+// setMinChecks raises the number of random cases that package rapid generates for one test. It has no effect in
+// the quick tier or with a nondefault -rapid.checks.
 func setMinChecks(t *testing.T, n int) {
 	f := flag.Lookup("rapid.checks")
-	if before := f.Value.String(); before == f.DefValue && !testing.Short() {
+	if before := f.Value.String(); before == f.DefValue && tier.IsFull() {
 		if err := f.Value.Set(strconv.Itoa(n)); err != nil {
 			t.Fatal(err)
 		}

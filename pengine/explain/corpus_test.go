@@ -26,10 +26,9 @@ const (
 	wantChanges = 90 // questions whose answer suggests a change
 )
 
-// The corpus test asks only a sample of the possible questions. It asks one question out of every sampleEvery, or
-// one out of every sampleShort if the -short flag is set. The environment variable EXPLAIN_EVERY overrides both
-// numbers.
-const sampleEvery, sampleShort = 61, 401
+// The corpus test asks only a sample of the possible questions. It asks one question out of every sampleQuick or
+// sampleFull, depending on the tier. The environment variable EXPLAIN_EVERY overrides both numbers.
+const sampleQuick, sampleFull = 401, 61
 
 type corpusCase struct {
 	Name string   `json:"name"`
@@ -55,10 +54,7 @@ func TestSuggestedChangesHaveThePredictedEffectInRegressionCases(t *testing.T) {
 	if err := json.Unmarshal(text, &cases); err != nil {
 		t.Fatal(err)
 	}
-	every := sampleEvery
-	if testing.Short() {
-		every = sampleShort
-	}
+	every := tier.Pick(sampleQuick, sampleFull)
 	if v := os.Getenv("EXPLAIN_EVERY"); v != "" {
 		if every, err = strconv.Atoi(v); err != nil {
 			t.Fatal(err)

@@ -8,6 +8,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // This test checks that the orderings recorded in the operation history never stall a
@@ -24,7 +26,7 @@ func TestOrderingsOfDeletedResourcesNeverStallATransition(t *testing.T) {
 		}
 		return count
 	}
-	for seed := range uint64(400) {
+	for seed := range tier.Pick[uint64](100, 400) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		pick := func(list ...string) string { return list[rng.IntN(len(list))] }
 		var before, after, history strings.Builder

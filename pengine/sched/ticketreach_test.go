@@ -11,6 +11,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 func cutOffNode(root *etree.Element, node, how string) {
@@ -70,7 +71,7 @@ func TestTicketRevocationNeverStartsASecondCopyOfAnotherResource(t *testing.T) {
 				"primitive":  "primitive c\nlocation l c n2 100\nticket t c T\n",
 				"promotable": strings.Replace(promotableDB, "true", "true "+opt, 1) + "ticket t c T rsc-role=Promoted\n",
 			} {
-				for _, order := range []string{
+				for i, order := range []string{
 					"c b", "c b kind=Optional", "c b kind=Serialize", "c b then-action=promote", "c b then-action=promote kind=Optional",
 					"c b first-action=promote then-action=promote kind=Optional",
 					"b c first-action=stop then-action=stop symmetrical=false", "b c first-action=demote then-action=stop symmetrical=false",
@@ -78,7 +79,10 @@ func TestTicketRevocationNeverStartsASecondCopyOfAnotherResource(t *testing.T) {
 					"b c first-action=start then-action=stop kind=Optional", "b c first-action=promote then-action=stop kind=Optional",
 					"b c first-action=promote then-action=demote kind=Optional", "b c", "b c kind=Serialize",
 				} {
-					for _, how := range []string{"no quorum/freeze", "no quorum/ignore", "pending/stop"} {
+					for j, how := range []string{"no quorum/freeze", "no quorum/ignore", "pending/stop"} {
+						if !tier.IsFull() && (i+len(opt))%3 != j {
+							continue
+						}
 						reach, policy, _ := strings.Cut(how, "/")
 						root := settledStack(t, "option no-quorum-policy="+policy+"\nnode n3 transient.master-drbd=99\n"+c+
 							strings.Replace(b, "OPT", opt, 1)+"granted T true\norder o "+order)

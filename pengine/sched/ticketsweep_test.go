@@ -13,6 +13,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/pengine/internal/terse"
 	"github.com/quorate/quorate/pengine/simulate"
 	"github.com/quorate/quorate/transition/graph"
@@ -263,7 +264,7 @@ func sweepTicketsAndQuorum(t *testing.T, seed uint64) (text string, w *sweepWorl
 // require every graph to complete, because a few graphs contain monitors and pseudo actions
 // that wait for a blocked action.
 func TestOrderingHoldsAfterTicketAndQuorumLoss(t *testing.T) {
-	for seed := uint64(550); seed < 850; seed++ {
+	for seed := uint64(550); seed < tier.Pick[uint64](580, 850); seed++ {
 		if text, w := sweepTicketsAndQuorum(t, seed); len(w.problems) > 0 {
 			t.Errorf("seed %d: %q\n%s%s\n%q", seed, w.problems, text, strings.Join(w.log, "; "), w.warnings)
 		}
