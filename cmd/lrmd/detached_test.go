@@ -108,8 +108,10 @@ func (n *detachingNode) expectRecovery() {
 }
 
 func TestStopKillsDetachedProcessAfterFailedStart(t *testing.T) {
+	t.Parallel()
 	for name, then := range map[string]string{"timeout": "sleep 1000", "error": "exit 1", "signal": "kill -9 $$"} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			n, call := detach(t, "start", then, 2*time.Second)
 			n.result(call)
 			n.expectRecovery()
@@ -118,8 +120,10 @@ func TestStopKillsDetachedProcessAfterFailedStart(t *testing.T) {
 }
 
 func TestStopKillsDetachedProcessAfterExecutorCrash(t *testing.T) {
+	t.Parallel()
 	for name, emptied := range map[string]bool{"intact journal": false, "no room for the journal": true} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			n, _ := detach(t, "start", "sleep 1000", time.Hour)
 			_ = n.cmd.Process.Signal(syscall.SIGKILL)
 			_ = n.cmd.Wait()
@@ -143,14 +147,17 @@ func TestStopKillsDetachedProcessAfterExecutorCrash(t *testing.T) {
 // Right after the failure, the cluster stops the resource on the target node. If a leftover process completed the
 // migration later, the resource would be running on the target node again.
 func TestFailedMigrationLeavesNoProcesses(t *testing.T) {
+	t.Parallel()
 	for name, then := range map[string]string{"timeout": "sleep 1000", "error": "exit 1"} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			n, call := detach(t, "migrate_to", then, 2*time.Second)
 			n.result(call)
 			n.expect("stop", 0, "stop gone")
 		})
 	}
 	t.Run("crash", func(t *testing.T) {
+		t.Parallel()
 		n, _ := detach(t, "migrate_to", "sleep 1000", time.Hour)
 		_ = n.cmd.Process.Signal(syscall.SIGKILL)
 		_ = n.cmd.Wait()
@@ -162,6 +169,7 @@ func TestFailedMigrationLeavesNoProcesses(t *testing.T) {
 }
 
 func TestDemoteFailsIfProcessRemainsAfterFailedPromote(t *testing.T) {
+	t.Parallel()
 	n, call := detach(t, "promote", "exit 1", time.Minute)
 	n.result(call)
 	n.expect("demote", 1, "demote alive")
@@ -169,8 +177,10 @@ func TestDemoteFailsIfProcessRemainsAfterFailedPromote(t *testing.T) {
 }
 
 func TestHarmlessDetachedProcessesAreNotKilled(t *testing.T) {
+	t.Parallel()
 	for action, then := range map[string]string{"start": "exit 0", "monitor": "sleep 1000"} {
 		t.Run(action, func(t *testing.T) {
+			t.Parallel()
 			n, call := detach(t, action, then, 2*time.Second)
 			n.result(call)
 			path, _ := n.fifo()

@@ -80,9 +80,11 @@ func (o *interruptedOp) checkResult(want lrmd.ExitCode) {
 }
 
 func TestRetryReturnsResultOfInterruptedOperation(t *testing.T) {
+	t.Parallel()
 	for _, action := range []string{"stop", "promote", "demote"} {
 		for _, sig := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
 			t.Run(action+"/"+sig.String(), func(t *testing.T) {
+				t.Parallel()
 				o := interruptOp(t, action, sig)
 				o.request(action)
 				o.letAgentExitWith(4)
@@ -96,6 +98,7 @@ func TestRetryReturnsResultOfInterruptedOperation(t *testing.T) {
 }
 
 func TestResultOfInterruptedOperationIsSavedForRetry(t *testing.T) {
+	t.Parallel()
 	o := interruptOp(t, "stop", syscall.SIGKILL)
 	o.letAgentExitWith(4)
 	o.request("stop")
@@ -103,8 +106,10 @@ func TestResultOfInterruptedOperationIsSavedForRetry(t *testing.T) {
 }
 
 func TestSavedResultIsDiscardedWhenAnotherActionRuns(t *testing.T) {
+	t.Parallel()
 	for _, action := range []string{"start", "monitor", "demote"} {
 		t.Run(action, func(t *testing.T) {
+			t.Parallel()
 			o := interruptOp(t, "stop", syscall.SIGKILL)
 			o.letAgentExitWith(4)
 			o.request(action)
@@ -116,6 +121,7 @@ func TestSavedResultIsDiscardedWhenAnotherActionRuns(t *testing.T) {
 }
 
 func TestDemoteKillsUnfinishedPromotionAfterExecutorCrash(t *testing.T) {
+	t.Parallel()
 	o := interruptOp(t, "promote", syscall.SIGKILL)
 	o.request("demote")
 	o.checkResult(0)

@@ -7,6 +7,7 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"flag"
 	"os"
 	osexec "os/exec"
 	"path/filepath"
@@ -32,6 +33,8 @@ func TestMain(m *testing.M) {
 	if os.Getenv(asDaemon) != "" || os.Args[0] == "quorate-reaper" {
 		main()
 	}
+	// The tests mostly wait, so run more of them at once than there are processors.
+	_ = flag.Set("test.parallel", "4")
 	os.Exit(m.Run())
 }
 
@@ -145,6 +148,7 @@ func (n *node) fifo() (path string, line func() string) {
 }
 
 func TestDaemonRecoversAfterSIGKILL(t *testing.T) {
+	t.Parallel()
 	n := newNode(t)
 	w := n.startWatch()
 	beats, beat := n.fifo()
@@ -220,6 +224,7 @@ func died(fd, ms int) bool {
 // This test checks that lrmd has no operation history after a clean stop and restart. The old history could be
 // wrong, because an administrator might start or stop resources by hand while the cluster is down for maintenance.
 func TestCleanRestartClearsOperationHistory(t *testing.T) {
+	t.Parallel()
 	n := newNode(t)
 	w := n.startWatch()
 	n.execute(lrmd.Op{Resource: "web", Action: "monitor", Interval: time.Hour})
@@ -262,6 +267,7 @@ func TestCleanRestartClearsOperationHistory(t *testing.T) {
 }
 
 func TestDaemonExitsOnSIGTERM(t *testing.T) {
+	t.Parallel()
 	n := newNode(t)
 	n.startWatch()
 	if err := n.cmd.Process.Signal(syscall.SIGTERM); err != nil {
@@ -315,6 +321,7 @@ func BenchmarkOperation(b *testing.B) {
 // it kills the agent before exiting. If lrmd crashes, the restarted lrmd kills the agent. In both cases, the
 // controller then runs the agent again.
 func TestFenceAgentIsKilledWhenExecutorExits(t *testing.T) {
+	t.Parallel()
 	for _, sig := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
 		n := newNode(t)
 		_ = n.startWatch()

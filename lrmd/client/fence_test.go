@@ -58,7 +58,6 @@ func setUpFencing(t *testing.T, reset func() error) (d *Devices, dir string, sta
 	if err := os.WriteFile(filepath.Join(dir, "fence_pdu"), []byte(recordingAgent), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	class := fence.New(fence.Config{Dirs: []string{dir}, Env: os.Environ(), Exec: exec.Runner{Clock: clock.Runtime()}})
 	path := filepath.Join(t.TempDir(), "lrmd.sock")
 	c, err := Dial(path)
 	if err != nil {
@@ -72,6 +71,7 @@ func setUpFencing(t *testing.T, reset func() error) (d *Devices, dir string, sta
 			t.Error(err)
 			return func() {}
 		}
+		class := fence.New(fence.Config{Dirs: []string{dir}, Env: os.Environ(), Exec: exec.Runner{Clock: clock.Runtime()}})
 		srv := server.New(metadataExecutor{class: class}, server.Power{Devices: class, Reset: reset}, log)
 		served := make(chan error, 1)
 		go func() { served <- ipc.Serve(t.Context(), srv, lis) }()

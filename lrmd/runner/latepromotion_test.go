@@ -37,6 +37,7 @@ func TestDemotionFailsIfAFailedPromotionLeftADaemonRunning(t *testing.T) {
 		"a reload has failed": {"reload-agent", "no"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			dir := t.TempDir()
 			installAgent(t, dir, "DB", restartingAgent)
 			e := open(t, config(t, ocf.New(ocf.Config{Dirs: []string{dir}, Env: os.Environ()})))

@@ -4,6 +4,7 @@
 package runner
 
 import (
+	"flag"
 	"os"
 	osexec "os/exec"
 	"path/filepath"
@@ -16,6 +17,8 @@ import (
 
 func TestMain(m *testing.M) {
 	exec.ServeSubreaper()
+	// The tests mostly wait, so run more of them at once than there are processors.
+	_ = flag.Set("test.parallel", "4")
 	os.Exit(m.Run())
 }
 

@@ -69,6 +69,7 @@ func inMountNamespace(t *testing.T) bool {
 	if os.Getenv(inChild) != "" {
 		return true
 	}
+	t.Parallel()
 	cmd := osexec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout=5m")
 	cmd.Env, cmd.SysProcAttr = append(os.Environ(), inChild+"=1"), &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
 	switch out, err := cmd.CombinedOutput(); {
@@ -115,6 +116,9 @@ func runOp(t *testing.T, e *Executor, op lrmd.Op) lrmd.Result {
 // installAgent installs an OCF agent of the provider "test" in dir.
 func installAgent(t *testing.T, dir, name, script string) {
 	t.Helper()
+	// A process that a parallel test forks would inherit the open file, which could then not be executed.
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
 	if err := os.MkdirAll(filepath.Join(dir, "test"), 0o700); err != nil {
 		t.Fatal(err)
 	}
