@@ -28,9 +28,10 @@ type Records interface {
 	Read(ctx context.Context, node, name string) ([]byte, error)
 	// CheckDevice tests a fence device from every node that is allowed to use it. It does not fence any node.
 	CheckDevice(ctx context.Context, device string) ([]Check, error)
+	Inspector
 }
 
-// An Inspector reports on the machines of the cluster. The implementations of [Records] in this module provide it.
+// An Inspector reports on the machines of the cluster.
 type Inspector interface {
 	// Machines returns a report from each node whose controller is running and reachable, sorted by node.
 	Machines(ctx context.Context) ([]machine.Report, error)

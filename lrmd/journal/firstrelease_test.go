@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// This test checks how a journal from Quorate's first release is read. An executor of that release leaves its
+// This test checks how a journal from release 8dd9f1e is read. An executor of that release leaves its
 // operation results in the journal even after a clean shutdown. The next executor must not report those results
 // again, but must use them to learn which services might still be running.
 func TestOldJournalListsPossiblyActiveResources(t *testing.T) {

@@ -137,7 +137,7 @@ func TestMachinesAreInspectedThroughTheRing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k, ring := start(t)
 		ring.Kill(3)
-		reports, err := k.As(acl.User{}).(records.Inspector).Machines(t.Context())
+		reports, err := k.As(acl.User{}).Machines(t.Context())
 		if err != nil || len(reports) != 2 {
 			t.Fatalf("got %d reports, want 2: %v", len(reports), err)
 		}

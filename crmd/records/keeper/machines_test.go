@@ -18,7 +18,6 @@ import (
 
 	"github.com/quorate/quorate/cib/acl"
 	"github.com/quorate/quorate/cib/cibtest"
-	"github.com/quorate/quorate/crmd/records"
 	"github.com/quorate/quorate/internal/clock"
 	"github.com/quorate/quorate/internal/paths"
 	"github.com/quorate/quorate/internal/testkit"
@@ -55,7 +54,7 @@ func TestMissingAgentsAreHiddenFromUsersWhoCannotReadTheResources(t *testing.T) 
 		go k.Run(t.Context())
 		synctest.Wait()
 		for user, want := range map[string][]string{"root": {"stonith:fence_x"}, "reader": {"stonith:fence_x"}, "unlisted": nil} {
-			reports, err := k.As(acl.User{Name: user}).(records.Inspector).Machines(t.Context())
+			reports, err := k.As(acl.User{Name: user}).Machines(t.Context())
 			if err != nil || len(reports) != 1 || len(reports[0].Disks) == 0 || !slices.Equal(reports[0].MissingAgents, want) {
 				t.Errorf("%s: got %+v and the error %v, want the missing agents %q", user, reports, err, want)
 			}
@@ -73,7 +72,7 @@ func TestStuckInspectionIsReportedAndDoesNotBlockOtherRequests(t *testing.T) {
 		failed := 0
 		const requests = 5 * maxConcurrent
 		for range requests {
-			if reports, _ := r.(records.Inspector).Machines(t.Context()); len(reports) == 1 && reports[0].Failure != "" {
+			if reports, _ := r.Machines(t.Context()); len(reports) == 1 && reports[0].Failure != "" {
 				failed++
 			}
 		}
@@ -85,7 +84,7 @@ func TestStuckInspectionIsReportedAndDoesNotBlockOtherRequests(t *testing.T) {
 		}
 		close(executor.gate)
 		synctest.Wait()
-		if reports, err := r.(records.Inspector).Machines(t.Context()); len(reports) != 1 || reports[0].Failure != "" {
+		if reports, err := r.Machines(t.Context()); len(reports) != 1 || reports[0].Failure != "" {
 			t.Errorf("after the recovery: got %+v and the error %v", reports, err)
 		}
 	})
@@ -105,7 +104,7 @@ func TestInspectionOfHungFileSystemDoesNotDelayExit(t *testing.T) {
 	wg.Go(func() { k.Run(ctx) })
 	wg.Go(func() {
 		for ctx.Err() == nil { // The request fails until the Keeper has joined its group.
-			_, _ = k.As(acl.User{}).(records.Inspector).Machines(ctx)
+			_, _ = k.As(acl.User{}).Machines(ctx)
 		}
 	})
 	awaitAttempt()

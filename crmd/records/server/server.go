@@ -102,12 +102,8 @@ func (s *service) CheckDevice(ctx context.Context, r *recordsv1.CheckDeviceReque
 	return resp, err
 }
 
-func (s *service) Machines(ctx context.Context, r *recordsv1.MachinesRequest) (*recordsv1.MachinesResponse, error) {
-	inspector, ok := s.forCaller(ctx).(records.Inspector)
-	if !ok {
-		return s.UnimplementedInspectorServer.Machines(ctx, r)
-	}
-	reports, err := inspector.Machines(ctx)
+func (s *service) Machines(ctx context.Context, _ *recordsv1.MachinesRequest) (*recordsv1.MachinesResponse, error) {
+	reports, err := s.forCaller(ctx).Machines(ctx)
 	if err != nil {
 		return nil, err
 	}
