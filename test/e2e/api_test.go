@@ -18,7 +18,7 @@ import (
 // This test builds the programs in docs/operations/api.md in a module of their own, and runs them on real daemons.
 func TestDocumentedAPIProgramsWorkOutsideTheModule(t *testing.T) {
 	b := startBareOf(t, 1, "../..")
-	one := b.Nodes()[0]
+	one := b.Members()[0]
 	b.run(one, "crm_attribute", "-n", "stonith-enabled", "-v", "false")
 	b.run(one, "cibadmin", "-C", "-o", "resources", "-X", `<primitive id="web" class="ocf" provider="heartbeat" type="Dummy"/>`)
 
@@ -61,7 +61,7 @@ func TestDocumentedAPIProgramsWorkOutsideTheModule(t *testing.T) {
 			t.Fatalf("%s: %v\n%s", build, err, out)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), settleTimeout)
-		out, err := one.Program(ctx, program).CombinedOutput()
+		out, err := one.Command(ctx, program).CombinedOutput()
 		cancel()
 		if err != nil || !strings.HasSuffix(string(out), want) {
 			t.Errorf("program %d printed %q (%v), want %q at the end", i, out, err, want)

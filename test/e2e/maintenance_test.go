@@ -31,7 +31,7 @@ const maintained = `<resources>
 // the other resources still running.
 func TestAllResourcesAreProbedAfterRestartInMaintenanceMode(t *testing.T) {
 	b := startBare(t)
-	one := b.Nodes()[0]
+	one := b.Members()[0]
 	b.run(one, "crm_attribute", "-n", "stonith-enabled", "-v", "false")
 	b.run(one, "cibadmin", "-R", "-o", "resources", "-X", maintained)
 	b.run(one, "cibadmin", "-R", "-o", "constraints", "-X", `<constraints>
@@ -69,7 +69,7 @@ func TestAllResourcesAreProbedAfterRestartInMaintenanceMode(t *testing.T) {
 		if r, _ := s.Resource("byhand"); r.Active {
 			return fmt.Errorf("resource \"byhand\" is %s on %v", r.Role, r.On())
 		}
-		if r, _ := s.Resource("db"); len(r.Nodes) != len(b.Nodes()) {
+		if r, _ := s.Resource("db"); len(r.Nodes) != len(b.Members()) {
 			return fmt.Errorf("db is on %v", r.On())
 		}
 		return s.RunsOn("beside", on)
@@ -87,7 +87,7 @@ func TestAllResourcesAreProbedAfterRestartInMaintenanceMode(t *testing.T) {
 	// Now restart only the executor on each node. The executor loses its state again, so
 	// the node's resources must be probed once more.
 	untouched = b.watchActions("start", "stop", "demote", "promote")
-	for _, n := range b.Nodes() {
+	for _, n := range b.Members() {
 		from := len(n.Log())
 		if n.SignalDaemon("lrmd", syscall.SIGTERM) != 1 {
 			t.Fatalf("lrmd is not running on %s", n.Name)
@@ -108,7 +108,7 @@ func TestAllResourcesAreProbedAfterRestartInMaintenanceMode(t *testing.T) {
 func TestRestartedControllerProbesResourcesInMaintenanceMode(t *testing.T) {
 	t.Parallel()
 	b := startBare(t)
-	one := b.Nodes()[0]
+	one := b.Members()[0]
 	b.run(one, "crm_attribute", "-n", "stonith-enabled", "-v", "false")
 	b.run(one, "cibadmin", "-R", "-o", "resources", "-X", `<resources><primitive id="byhand" class="ocf" provider="quorate" type="Dummy"/></resources>`)
 	var on *bare.Node
@@ -120,7 +120,7 @@ func TestRestartedControllerProbesResourcesInMaintenanceMode(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		for _, n := range b.Nodes() {
+		for _, n := range b.Members() {
 			if s.RunsOn("byhand", n.Name) == nil {
 				on = n
 				return nil
@@ -145,7 +145,7 @@ func TestRestartedControllerProbesResourcesInMaintenanceMode(t *testing.T) {
 		}
 		return nil
 	})
-	b.awaitOnline(b.Nodes()...)
+	b.awaitOnline(b.Members()...)
 }
 
 // stateFiles returns a Dummy resource's state files. Each node that runs the resource has one
@@ -167,7 +167,7 @@ func (b *bareCluster) waitIdle(n *bare.Node) error {
 // watchActions.
 func (b *bareCluster) watchActions(actions ...string) func() {
 	logs := map[*bare.Node]int{}
-	for _, n := range b.Nodes() {
+	for _, n := range b.Members() {
 		logs[n] = len(n.Log())
 	}
 	return func() {
@@ -191,16 +191,16 @@ func (b *bareCluster) restartStack(meanwhile func()) {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.t.Context(), time.Minute)
 	defer cancel()
-	for _, n := range b.Nodes() {
+	for _, n := range b.Members() {
 		if err := n.StopStack(ctx); err != nil {
 			b.t.Fatal(err)
 		}
 	}
 	meanwhile()
-	for _, n := range b.Nodes() {
+	for _, n := range b.Members() {
 		if err := n.StartStack(); err != nil {
 			b.t.Fatal(err)
 		}
 	}
-	b.awaitOnline(b.Nodes()...)
+	b.awaitOnline(b.Members()...)
 }

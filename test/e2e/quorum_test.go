@@ -228,24 +228,8 @@ func TestQuorumDiskGivesQuorumToOnePartition(t *testing.T) {
 // This test checks that the surviving node of a two-node cluster keeps quorum when its peer dies. The quorum disk
 // is a shared file.
 func TestQuorumDiskLetsSurvivingNodeKeepQuorum(t *testing.T) {
-	requireTier(t)
-	tree, err := filepath.Abs("../..")
-	if err != nil {
-		t.Fatal(err)
-	}
-	c, err := bare.New(2, bare.Programs(t), tree)
-	if err != nil {
-		t.Fatal(err)
-	}
-	guard, err := lab.Guard(c.Dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	b := &bareCluster{c, t}
-	t.Cleanup(func() {
-		b.finish()
-		guard.Close()
-	})
+	b := newBare(t, 2, "../..")
+	c := b.Cluster
 	shared := filepath.Join(c.Dir, "qdisk")
 	if err := os.WriteFile(shared, make([]byte, 2<<20), 0o666); err != nil {
 		t.Fatal(err)
@@ -253,7 +237,7 @@ func TestQuorumDiskLetsSurvivingNodeKeepQuorum(t *testing.T) {
 	if err := os.Chmod(shared, 0o666); err != nil {
 		t.Fatal(err)
 	}
-	for _, n := range c.Nodes() {
+	for _, n := range c.Members() {
 		if err := n.Configure(func(conf string) string {
 			return strings.Replace(conf, "provider: corosync_votequorum",
 				"provider: corosync_votequorum\n  device {\n    model: disk\n    votes: 1\n    disk {\n      path: /qdisk\n    }\n  }", 1)
@@ -267,7 +251,7 @@ func TestQuorumDiskLetsSurvivingNodeKeepQuorum(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	b.awaitOnline(c.Nodes()...)
+	b.awaitOnline(c.Members()...)
 	votes := func(n *bare.Node, want string) {
 		t.Helper()
 		lab.Until(t, formTimeout, want, func() error {
@@ -277,15 +261,15 @@ func TestQuorumDiskLetsSurvivingNodeKeepQuorum(t *testing.T) {
 			return nil
 		})
 	}
-	for _, n := range c.Nodes() {
+	for _, n := range c.Members() {
 		votes(n, "Total votes:      3\n")
 	}
 	leader := 0
-	if out := b.run(c.Nodes()[0], "corosync-qdevice-tool", "-s"); strings.Contains(out, "Leader:                 2\n") {
+	if out := b.run(c.Members()[0], "corosync-qdevice-tool", "-s"); strings.Contains(out, "Leader:                 2\n") {
 		leader = 1
 	}
-	c.Nodes()[leader].Kill()
-	left := c.Nodes()[1-leader]
+	bare.Kill(c.Members()[leader])
+	left := c.Members()[1-leader]
 	votes(left, "Total votes:      2\n")
 	if out := b.run(left, "corosync-quorumtool", "-s"); !strings.Contains(out, "Quorate:          Yes") {
 		t.Errorf("%s", out)

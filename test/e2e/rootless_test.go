@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -39,45 +38,26 @@ func startBare(t *testing.T) *bareCluster {
 // given source tree.
 func startBareOf(t *testing.T, nodes int, tree string) *bareCluster {
 	t.Helper()
-	requireTier(t)
-	tree, err := filepath.Abs(tree)
-	if err != nil {
-		t.Fatal(err)
-	}
-	c, err := bare.New(nodes, bare.Programs(t), tree)
-	if err != nil {
-		t.Fatal(err)
-	}
-	guard, err := lab.Guard(c.Dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	b := &bareCluster{c, t}
-	t.Cleanup(func() {
-		b.finish()
-		guard.Close()
-	})
-	for _, n := range c.Nodes() {
+	b := newBare(t, nodes, tree)
+	c := b.Cluster
+	for _, n := range c.Members() {
 		if err := n.Start(); err != nil {
 			t.Fatal(err)
 		}
 	}
-	b.awaitOnline(c.Nodes()...)
+	b.awaitOnline(c.Members()...)
 	return b
 }
 
-func (b *bareCluster) finish() {
-	if b.t.Failed() {
-		dir := filepath.Join(logDir(), b.t.Name())
-		_ = os.MkdirAll(dir, 0o755)
-		for _, n := range b.Nodes() {
-			_ = os.WriteFile(filepath.Join(dir, n.Name+".log"), []byte(n.Log()), 0o644)
-		}
-		b.t.Log("logs: ", dir)
+// newBare creates the files of a cluster without root privileges.
+func newBare(t *testing.T, nodes int, tree string) *bareCluster {
+	t.Helper()
+	requireTier(t)
+	agents, err := filepath.Abs(filepath.Join(tree, "agents/scripts/ocf"))
+	if err != nil {
+		t.Fatal(err)
 	}
-	if err := b.Down(); err != nil {
-		b.t.Error(err)
-	}
+	return &bareCluster{bare.New(t, bare.Options{Nodes: nodes, Bin: bare.Programs(t), Agents: agents}), t}
 }
 
 func (b *bareCluster) status(n *bare.Node) (*lab.Status, error) {
@@ -122,7 +102,7 @@ func (b *bareCluster) run(n *bare.Node, argv ...string) string {
 func (b *bareCluster) startSite() *bare.Node {
 	b.t.Helper()
 	at := b.Service()
-	one := b.Nodes()[0]
+	one := b.Members()[0]
 	b.run(one, "crm_attribute", "-n", "stonith-enabled", "-v", "false")
 	b.run(one, "cibadmin", "-R", "-o", "resources", "-X", fmt.Sprintf(`<resources><primitive id="site" class="ocf" provider="quorate" type="webdemo">
 <instance_attributes id="site-params"><nvpair id="site-address" name="address" value="%s"/><nvpair id="site-port" name="port" value="%d"/></instance_attributes>
@@ -149,7 +129,7 @@ func (b *bareCluster) servingNode() (*bare.Node, error) {
 	page := make([]byte, 4096)
 	k, _ := resp.Body.Read(page)
 	if m := servedBy.FindSubmatch(page[:k]); m != nil {
-		for _, n := range b.Nodes() {
+		for _, n := range b.Members() {
 			if n.Name == string(m[1]) {
 				return n, nil
 			}
@@ -170,7 +150,7 @@ func (b *bareCluster) awaitServingNode(limit time.Duration) *bare.Node {
 
 // nodesExcept returns all nodes other than the given node.
 func (b *bareCluster) nodesExcept(not *bare.Node) []*bare.Node {
-	return slices.DeleteFunc(slices.Clone(b.Nodes()), func(n *bare.Node) bool { return n == not })
+	return slices.DeleteFunc(slices.Clone(b.Members()), func(n *bare.Node) bool { return n == not })
 }
 
 func TestRootlessClusterSurvivesNodeLoss(t *testing.T) {
@@ -184,7 +164,7 @@ func TestRootlessClusterSurvivesNodeLoss(t *testing.T) {
 		return s.RunsOn("site", active.Name)
 	})
 	killed := time.Now()
-	active.Kill()
+	bare.Kill(active)
 	by := b.awaitServingNode(settleTimeout)
 	took := time.Since(killed)
 	t.Logf("FIGURE rootless: node killed: downtime: %.2f s", took.Seconds())
@@ -195,7 +175,7 @@ func TestRootlessClusterSurvivesNodeLoss(t *testing.T) {
 	if err := active.Start(); err != nil {
 		t.Fatal(err)
 	}
-	b.awaitOnline(b.Nodes()...)
+	b.awaitOnline(b.Members()...)
 	if now := b.awaitServingNode(settleTimeout); now != by {
 		t.Errorf("the web server moved from %s to %s when %s rejoined", by.Name, now.Name, active.Name)
 	}
@@ -215,7 +195,7 @@ func TestRootlessDaemonsAreRestarted(t *testing.T) {
 			}
 			return nil
 		})
-		b.awaitOnline(b.Nodes()...)
+		b.awaitOnline(b.Members()...)
 		b.awaitServingNode(settleTimeout)
 	}
 }
@@ -224,7 +204,7 @@ func TestRootlessClusterReplicatesConcurrentWrites(t *testing.T) {
 	b := startBare(t)
 	const each = 20
 	var wg sync.WaitGroup
-	for _, n := range b.Nodes() {
+	for _, n := range b.Members() {
 		wg.Go(func() {
 			for i := range each {
 				id := fmt.Sprintf("w-%s-%d", n.Name, i)
@@ -237,14 +217,14 @@ func TestRootlessClusterReplicatesConcurrentWrites(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	for _, n := range b.Nodes() {
+	for _, n := range b.Members() {
 		if got := strings.Count(b.run(n, "cibadmin", "-Q", "-l", "-o", "crm_config"), `id="w-`); got != 3*each {
 			t.Errorf("%s has %d of %d writes", n.Name, got, 3*each)
 		}
 	}
 	lab.Until(t, settleTimeout, "all nodes have the same CIB", func() error {
-		first := b.run(b.Nodes()[0], "cibadmin", "-Q", "-l")
-		for _, n := range b.Nodes()[1:] {
+		first := b.run(b.Members()[0], "cibadmin", "-Q", "-l")
+		for _, n := range b.Members()[1:] {
 			if other := b.run(n, "cibadmin", "-Q", "-l"); other != first {
 				return errors.New(firstDifference(first, other))
 			}

@@ -21,7 +21,7 @@ import (
 func TestSixteenNodesStart300Resources(t *testing.T) {
 	const resources = 300
 	b := startBareOf(t, 16, lightTree(t))
-	one := b.Nodes()[0]
+	one := b.Members()[0]
 	b.run(one, "crm_attribute", "-n", "stonith-enabled", "-v", "false")
 	var list strings.Builder
 	for i := range resources {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/test/e2e/bare"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -30,7 +31,7 @@ esac
 func TestFencingUsesStoredPassword(t *testing.T) {
 	b := startBare(t)
 	sum := md5.Sum([]byte("geheim")) //nolint:gosec // cibsecret uses MD5 checksums
-	for _, n := range b.Nodes() {
+	for _, n := range b.Members() {
 		for path, f := range map[string]struct {
 			text string
 			mode os.FileMode
@@ -46,12 +47,12 @@ func TestFencingUsesStoredPassword(t *testing.T) {
 			}
 		}
 	}
-	one, three := b.Nodes()[0], b.Nodes()[2]
+	one, three := b.Members()[0], b.Members()[2]
 	b.run(one, "cibadmin", "-R", "-o", "resources", "-X", `<resources><primitive id="device" class="stonith" type="fence_locked">
 <instance_attributes id="device-params"><nvpair id="device-list" name="pcmk_host_list" value="node3"/><nvpair id="device-passwd" name="passwd" value="lrm://"/></instance_attributes></primitive></resources>`)
-	three.Kill()
+	bare.Kill(three)
 	lab.Until(t, settleTimeout, "node3 is fenced", func() error {
-		for _, n := range b.Nodes()[:2] {
+		for _, n := range b.Members()[:2] {
 			if text, err := os.ReadFile(filepath.Join(b.Dir, n.Name, "fenced")); err == nil && strings.Contains(string(text), "fenced") {
 				return nil
 			}

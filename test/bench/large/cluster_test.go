@@ -14,7 +14,6 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/test/e2e/bare"
-	"github.com/quorate/quorate/test/e2e/lab"
 )
 
 var (
@@ -58,12 +57,10 @@ type cluster struct {
 // startCluster starts all daemons, with an empty configuration.
 func startCluster(b *testing.B) *cluster {
 	tree := buildTree(b)
-	nodes, err := bare.New(*nodeCount, bare.Programs(b), tree)
-	must(b, err)
-	guard, err := lab.Guard(nodes.Dir)
-	must(b, err)
-	c := &cluster{Cluster: nodes, b: b, members: slices.Clone(nodes.Nodes())}
-	b.Cleanup(func() { must(b, errors.Join(c.saveLogs(), c.Down(), guard.Close())) })
+	nodes := bare.New(b, bare.Options{Nodes: *nodeCount, Bin: bare.Programs(b), Agents: filepath.Join(tree, "agents/scripts/ocf")})
+	c := &cluster{Cluster: nodes, b: b, members: slices.Clone(nodes.Members())}
+	b.Cleanup(func() { must(b, c.saveLogs()) })
+	var err error
 	c.remotes, err = c.AddRemotes(*remoteCount)
 	must(b, err)
 	for _, n := range c.members {
@@ -92,7 +89,7 @@ func (c *cluster) saveLogs() error {
 		return nil
 	}
 	err := os.MkdirAll(*logDir, 0o755)
-	for _, n := range c.Nodes() {
+	for _, n := range slices.Concat(c.members, c.remotes) {
 		err = errors.Join(err, os.WriteFile(filepath.Join(*logDir, n.Name+".log"), []byte(n.Log()), 0o644))
 	}
 	return err
@@ -103,7 +100,7 @@ func (c *cluster) saveLogs() error {
 // because it runs the agent once for each pair of a cluster node and a target, and here all those runs share one machine.
 func (c *cluster) configuration() string {
 	var resources, constraints strings.Builder
-	all := slices.Concat(c.Nodes(), c.remotes)
+	all := slices.Concat(c.Members(), c.remotes)
 	resources.WriteString(`<primitive id="fence" class="stonith" type="fence_light"><instance_attributes id="fence-params">
 <nvpair id="fence-check" name="pcmk_host_check" value="none"/></instance_attributes></primitive>`)
 	for _, n := range c.remotes {
@@ -166,7 +163,7 @@ func (c *cluster) checkIdle() error {
 func (c *cluster) kill(victim *bare.Node) {
 	c.members = slices.DeleteFunc(c.members, func(n *bare.Node) bool { return n == victim })
 	must(c.b, os.WriteFile(filepath.Join(c.Dir, "killed-"+victim.Name), nil, 0o644))
-	victim.Kill()
+	bare.Kill(victim)
 }
 
 func must(b *testing.B, err error) {

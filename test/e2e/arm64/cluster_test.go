@@ -53,34 +53,24 @@ func unpackPackages(t *testing.T, dir string) {
 	}))
 }
 
+func TestMain(m *testing.M) {
+	lab.Reap()
+	os.Exit(m.Run())
+}
+
 // startCluster starts nodes from the programs under dir. Only the first node serves the C libraries.
 func startCluster(t *testing.T, dir string, size int) []*bare.Node {
 	t.Helper()
-	c, err := bare.New(size, filepath.Join(dir, "usr/sbin"), filepath.Join(dir, "tree"))
-	must(t, err)
-	t.Cleanup(func() {
-		for _, n := range c.Nodes() {
-			if t.Failed() {
-				t.Logf("log of %s:\n%s", n.Name, n.Log())
-			}
-		}
-		must(t, c.Down())
+	c := bare.New(t, bare.Options{
+		Nodes: size, Bin: filepath.Join(dir, "usr/sbin"), Agents: filepath.Join(dir, "tree/agents/scripts/ocf"),
+		Totem: []string{"token: 15000"},
 	})
-	for _, n := range c.Nodes() {
-		must(t, n.Configure(func(conf string) string { return strings.Replace(conf, "version: 2", "version: 2\n\ttoken: 15000", 1) }))
-	}
-	log, err := os.Create(filepath.Join(c.Dir, "node1/log"))
+	_, err := c.Node(1).Spawn("env", qb.EnableVariable+"=yes", "quorate", "run", "--root", c.Node(1).Path(""))
 	must(t, err)
-	defer log.Close()
-	first := c.Nodes()[0].Program(t.Context(), filepath.Join(dir, "usr/sbin/quorate"))
-	first.Args = append(first.Args, "run", "--root", filepath.Join(c.Dir, "node1"))
-	first.Env = append(first.Env, qb.EnableVariable+"=yes")
-	first.Stdout, first.Stderr = log, log
-	must(t, first.Start())
-	for _, n := range c.Nodes()[1:] {
+	for _, n := range c.Members()[1:] {
 		must(t, n.Start())
 	}
-	return c.Nodes()
+	return c.Members()
 }
 
 func awaitStatus(t *testing.T, n *bare.Node, what string, check func(*lab.Status) error) {
@@ -109,7 +99,7 @@ func tool(t *testing.T, n *bare.Node, argv ...string) {
 func checkCorosyncTools(t *testing.T, n *bare.Node, root string) {
 	t.Helper()
 	for name, want := range map[string]string{"corosync-quorumtool": "Total votes:      3", "corosync-cmapctl": "totem.cluster_name (str) = bare"} {
-		cmd := n.Program(t.Context(), filepath.Join(root, "usr/sbin", name))
+		cmd := n.Command(t.Context(), filepath.Join(root, "usr/sbin", name))
 		cmd.Env = append(cmd.Env, "QEMU_LD_PREFIX="+root)
 		if out, err := cmd.CombinedOutput(); !strings.Contains(string(out), want) {
 			t.Errorf("Debian's %s: %v, want %q in:\n%s", name, err, want, out)
@@ -142,7 +132,7 @@ func TestClusterFromPackagesSurvivesNodeLoss(t *testing.T) {
 <constraints><rsc_location id="first" rsc="service" node="node3" score="2"/>
 <rsc_location id="second" rsc="service" node="node2" score="1"/></constraints></configuration>`)
 		awaitStatus(t, one, "the service runs on node3", func(s *lab.Status) error { return s.RunsOn("service", "node3") })
-		nodes[2].Kill()
+		bare.Kill(nodes[2])
 		awaitStatus(t, one, "the service runs on node2", func(s *lab.Status) error { return s.RunsOn("service", "node2") })
 	})
 }

@@ -4,7 +4,6 @@
 package bare
 
 import (
-	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -27,11 +26,4 @@ func Programs(tb testing.TB) string {
 		tb.Fatalf("cannot copy the programs: %v\n%s", err, out)
 	}
 	return dir
-}
-
-// Program returns a command that runs any program with the user and the environment of the node's tools.
-func (n *Node) Program(ctx context.Context, path string) *exec.Cmd {
-	cmd := n.command(ctx)
-	cmd.Path, cmd.Args = path, []string{path}
-	return cmd
 }

@@ -23,7 +23,7 @@ import (
 // startDatabaseWithPrimary runs replicatingAgent on a cluster that has started, and waits until the last node is the
 // primary. The primary considers the replica on node1 connected until [cluster.disconnectReplica] is called.
 func (c *cluster) startDatabaseWithPrimary(nodes ...int) {
-	agent := strings.NewReplacer("@DIR@", c.dir, "[ -e active-node1 ]", "[ ! -e disconnected ]").Replace(replicatingAgent)
+	agent := strings.NewReplacer("@DIR@", c.Dir, "[ -e active-node1 ]", "[ ! -e disconnected ]").Replace(replicatingAgent)
 	c.write("ocf/test/replicating", 0o755, agent)
 	c.awaitOnline(nodes...)
 	primary := nodes[len(nodes)-1]

@@ -17,8 +17,6 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/quorate/quorate/test/e2e/bare"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
@@ -31,10 +29,9 @@ const (
 
 // A cluster has the nodes node1, node2 and so on, which tests refer to by number.
 type cluster struct {
-	t        *testing.T
-	bin, dir string
-	netns    string // path of the network namespace
-	running  map[supervisor]*exec.Cmd
+	*bare.Cluster
+	t       *testing.T
+	running map[supervisor]*exec.Cmd
 }
 
 // A supervisor is a "quorate run" process, which runs a list of daemons.
@@ -50,40 +47,17 @@ func newCluster(t *testing.T, size int, totem ...string) *cluster {
 	t.Helper()
 	bin := currentPrograms(t)
 	t.Parallel()
-	c := &cluster{t: t, bin: bin, running: map[supervisor]*exec.Cmd{}}
-	ns, err := lab.NewNamespace()
-	c.check(err)
-	c.netns = fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), int(ns))
-	c.dir, err = os.MkdirTemp("", "quorate-safety-")
-	c.check(err)
-	guard, err := lab.Guard(c.dir)
-	c.check(err)
-	t.Cleanup(func() {
-		if t.Failed() {
-			c.saveLogs()
-		}
-		_ = guard.Close()
-		_ = ns.Close()
-	})
-	c.inNamespace("ip", "link", "set", "lo", "up")
-
-	conf := "totem {\nversion: 2\ncluster_name: safety\ntransport: udpu\n" + lab.ShortTimers + strings.Join(totem, "\n") + "\n}\nnodelist {\n"
-	for n := 1; n <= size; n++ {
-		conf += fmt.Sprintf("node {\nname: node%d\nnodeid: %[1]d\nring0_addr: 127.0.0.1%[1]d\n}\n", n)
-	}
-	conf += "}\nlogging {\nto_syslog: no\n}\nquorum {\nprovider: corosync_votequorum\n"
-	conf += "waived_rules: reload-while-absent canceled-wait\n" // the tests check what protects a cluster after such changes
+	// The tests check what protects a cluster after the changes that these rules refuse.
+	quorum := []string{"waived_rules: reload-while-absent canceled-wait"}
 	if size == 2 {
-		conf += "two_node: 1\n"
+		quorum = append(quorum, "two_node: 1")
 	}
-	key := string(lab.NewKey())
+	nodes := bare.New(t, bare.Options{Nodes: size, Bin: bin, Isolated: true, Totem: totem, Quorum: quorum})
+	c := &cluster{Cluster: nodes, t: t, running: map[supervisor]*exec.Cmd{}}
 	for n := 1; n <= size; n++ {
-		c.write(name(n)+"/etc/hostname", 0o644, name(n)+"\n")
-		c.write(name(n)+"/etc/corosync/corosync.conf", 0o644, conf+"}\n")
-		c.write(name(n)+"/etc/corosync/authkey", 0o400, key)
-		c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(fenceAgent, "@DIR@", c.dir))
+		c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(fenceAgent, "@DIR@", c.Dir))
 	}
-	c.write("ocf/test/service", 0o755, strings.ReplaceAll(serviceAgent, "@DIR@", c.dir))
+	c.write("ocf/test/service", 0o755, strings.ReplaceAll(serviceAgent, "@DIR@", c.Dir))
 	return c
 }
 
@@ -94,7 +68,7 @@ func (c *cluster) check(err error) {
 	}
 }
 
-func (c *cluster) path(elem ...string) string { return filepath.Join(c.dir, filepath.Join(elem...)) }
+func (c *cluster) path(elem ...string) string { return filepath.Join(c.Dir, filepath.Join(elem...)) }
 
 func (c *cluster) write(file string, mode os.FileMode, text string) {
 	c.t.Helper()
@@ -108,30 +82,9 @@ func (c *cluster) read(file string) string {
 	return string(text)
 }
 
-func (c *cluster) saveLogs() {
-	dir, err := os.MkdirTemp(os.Getenv("E2E_LOGS"), "quorate-"+strings.ReplaceAll(c.t.Name(), "/", "-")+"-")
-	logs, _ := filepath.Glob(c.path("*.log")) // The pattern is valid.
-	for _, log := range logs {
-		file := filepath.Base(log)
-		err = errors.Join(err, os.WriteFile(filepath.Join(dir, file), []byte(c.read(file)), 0o644))
-	}
-	c.t.Logf("logs: %s (error: %v)", dir, err)
-}
-
-func (c *cluster) command(ctx context.Context, node int, argv ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, "nsenter", append([]string{"--net=" + c.netns, "--"}, argv...)...)
-	cmd.Env = []string{
-		"PATH=" + c.bin + ":/usr/sbin:/usr/bin:/sbin:/bin",
-		"QUORATE_ROOT=" + c.path(name(node)),
-		"QUORATE_PROGRAM=" + filepath.Join(c.bin, "quorate"),
-		"OCF_RA_PATH=" + c.path("ocf"),
-	}
-	return cmd
-}
-
 func (c *cluster) inNamespace(argv ...string) {
 	c.t.Helper()
-	if out, err := c.command(c.t.Context(), 0, argv...).CombinedOutput(); err != nil {
+	if out, err := c.Node(0).Command(c.t.Context(), argv...).CombinedOutput(); err != nil {
 		c.t.Fatalf("%v: %v\n%s", argv, err, out)
 	}
 }
@@ -145,12 +98,8 @@ func (c *cluster) heal() { c.inNamespace("nft", "delete table ip test") }
 
 func (c *cluster) spawn(node int, argv ...string) *exec.Cmd {
 	c.t.Helper()
-	log, err := os.OpenFile(c.path(name(node)+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
+	cmd, err := c.Node(node).Spawn(argv...)
 	c.check(err)
-	defer log.Close()
-	cmd := c.command(context.Background(), node, argv...)
-	cmd.Stdout, cmd.Stderr = log, log
-	c.check(cmd.Start())
 	return cmd
 }
 
@@ -194,27 +143,11 @@ func (c *cluster) stop(nodes ...int) {
 // powerOff simulates a simultaneous power loss on the nodes: it kills their processes and removes their volatile
 // state.
 func (c *cluster) powerOff(nodes ...int) {
-	var exits []int
-	for _, sig := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGKILL} {
-		for _, n := range nodes {
-			for _, pid := range bare.Processes(c.path(name(n)), "") {
-				if fd, err := unix.PidfdOpen(pid, 0); err == nil {
-					exits = append(exits, fd)
-				}
-				_ = syscall.Kill(pid, sig) // The process may have exited already.
-			}
-		}
+	var machines []*bare.Node
+	for _, n := range nodes {
+		machines = append(machines, c.Node(n))
 	}
-	// A killed process keeps its ports until it has exited, which would keep a restarted daemon from listening.
-	for _, fd := range exits {
-		exit := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}} //nolint:gosec // a file descriptor fits
-		for {
-			if _, err := unix.Poll(exit, int(limit.Milliseconds())); !errors.Is(err, unix.EINTR) {
-				break
-			}
-		}
-		_ = unix.Close(fd)
-	}
+	bare.Kill(machines...)
 	for _, n := range nodes {
 		c.check(errors.Join(os.RemoveAll(c.path(name(n), "run")), os.RemoveAll(c.path("active-"+name(n)))))
 	}
@@ -224,7 +157,7 @@ func (c *cluster) powerOff(nodes ...int) {
 func (c *cluster) try(node int, line string) (string, error) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), limit)
 	defer cancel()
-	out, err := c.command(ctx, node, append([]string{"quorate"}, strings.Fields(line)...)...).CombinedOutput()
+	out, err := c.Node(node).Command(ctx, append([]string{"quorate"}, strings.Fields(line)...)...).CombinedOutput()
 	if err != nil {
 		err = fmt.Errorf("%s: %s: %w\n%s", name(node), line, err, out)
 	}

@@ -78,7 +78,7 @@ const changePassword = "crm_resource -r switch -p password -v new"
 func clusterWithPassword(t *testing.T) *cluster {
 	t.Helper()
 	c := startedCluster(t, strings.TrimSpace(fenceDevice)+" password=old")
-	c.write("shell", 0o755, strings.ReplaceAll(secretShell, "@DIR@", c.dir))
+	c.write("shell", 0o755, strings.ReplaceAll(secretShell, "@DIR@", c.Dir))
 	return c
 }
 

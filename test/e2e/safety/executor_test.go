@@ -24,7 +24,7 @@ const awaitResume = "until [ -e resume ]; do sleep 0.2; done"
 // newTicketSite starts a cluster of one node, whose executor runs under a separate supervisor.
 func newTicketSite(t *testing.T, config string) *cluster {
 	c := newCluster(t, 1)
-	c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.dir))
+	c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.Dir))
 	c.startWithSeparateDaemon(1, "lrmd")
 	c.awaitOnline(1)
 	c.loadConfig(1, fenceDevice+config)
@@ -38,9 +38,9 @@ func newTicketSite(t *testing.T, config string) *cluster {
 // then, although it runs in a session of its own, as it does under "su -c" or "runuser -c".
 func TestMigrationCommandDoesNotOutliveItsTimeoutIfExecutorDies(t *testing.T) {
 	c := newCluster(t, 3, "token: 5000")
-	c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.dir))
+	c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.Dir))
 	for n := 1; n <= 3; n++ {
-		c.write(name(n)+"/usr/sbin/fence_disk", 0o755, strings.ReplaceAll(diskAgent, "@DIR@", c.dir))
+		c.write(name(n)+"/usr/sbin/fence_disk", 0o755, strings.ReplaceAll(diskAgent, "@DIR@", c.Dir))
 	}
 	c.start(1, 2)
 	c.startWithSeparateDaemon(3, "lrmd")

@@ -52,7 +52,7 @@ func (c *cluster) awaitText(file, text string) {
 func (c *cluster) startRemotedOnNode4() {
 	c.spawn(4, "remoted", "-root", c.path("node4"), "-address", "127.0.0.14")
 	lab.Until(c.t, limit, "remoted listens", func() error {
-		sockets, err := c.command(c.t.Context(), 0, "ss", "-ltn").Output()
+		sockets, err := c.Node(0).Command(c.t.Context(), "ss", "-ltn").Output()
 		if err == nil && !strings.Contains(string(sockets), "127.0.0.14:3121") {
 			return errors.New("the port is closed")
 		}

@@ -75,7 +75,7 @@ func outletCluster(t *testing.T, devices string) *cluster {
 	t.Helper()
 	c := newCluster(t, 3)
 	for n := 1; n <= 3; n++ {
-		c.write(name(n)+"/usr/sbin/fence_outlets", 0o755, strings.ReplaceAll(outletAgent, "@DIR@", c.dir))
+		c.write(name(n)+"/usr/sbin/fence_outlets", 0o755, strings.ReplaceAll(outletAgent, "@DIR@", c.Dir))
 	}
 	c.start(1)
 	c.awaitOnline(1)
@@ -133,7 +133,7 @@ esac
 func ipmiCluster(t *testing.T, params string) *cluster {
 	t.Helper()
 	c := outletCluster(t, noFencing)
-	c.write("ipmitool", 0o755, strings.ReplaceAll(fakeIPMITool, "@DIR@", c.dir))
+	c.write("ipmitool", 0o755, strings.ReplaceAll(fakeIPMITool, "@DIR@", c.Dir))
 	c.write("slow-off", 0o644, "0")
 	for n := 1; n <= 3; n++ {
 		c.write(name(n)+"/usr/sbin/fence_ipmilan", 0o755, c.debianFenceAgent("fence_ipmilan"))
@@ -290,8 +290,8 @@ func TestFenceAgentGetsConfiguredSpellingOfTarget(t *testing.T) {
 func TestMisbehavingFenceAgentsDoNotCountAsSuccess(t *testing.T) {
 	c := outletCluster(t, "primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list=\"node1 node2\"")
 	for n := 1; n <= 3; n++ {
-		c.write(name(n)+"/usr/sbin/fence_odd", 0o755, strings.ReplaceAll(oddAgent, "@DIR@", c.dir))
-		c.write(name(n)+"/usr/sbin/fence_truncated", 0o755, strings.ReplaceAll(oddAgent, "@DIR@", c.dir))
+		c.write(name(n)+"/usr/sbin/fence_odd", 0o755, strings.ReplaceAll(oddAgent, "@DIR@", c.Dir))
+		c.write(name(n)+"/usr/sbin/fence_truncated", 0o755, strings.ReplaceAll(oddAgent, "@DIR@", c.Dir))
 	}
 	c.loadConfig(1, `primitive truncated stonith:fence_truncated params unit=truncated pcmk_host_list=node3
 primitive killed stonith:fence_odd params unit=killed pcmk_host_list=node3 pcmk_reboot_retries=1
@@ -337,7 +337,7 @@ func TestHostListAppliesRegardlessOfHostCheck(t *testing.T) {
 func TestBothOutletsInHostMapAreOffSimultaneously(t *testing.T) {
 	c := outletCluster(t, noFencing)
 	for n := 1; n <= 3; n++ {
-		c.write(name(n)+"/usr/sbin/fence_library", 0o755, strings.ReplaceAll(c.withFenceLibraries(libraryAgent), "@DIR@", c.dir))
+		c.write(name(n)+"/usr/sbin/fence_library", 0o755, strings.ReplaceAll(c.withFenceLibraries(libraryAgent), "@DIR@", c.Dir))
 	}
 	c.loadConfig(1, `primitive a stonith:fence_library params pcmk_host_map="node3:3,4" port=dynamic`+"\nproperty stonith-enabled=true")
 	c.awaitIdle(1)
@@ -366,7 +366,7 @@ fencing_topology node1: ping,a node2: ping,a`)
 func TestFencingDelayProtectsNodeWhosePeerStopsReceiving(t *testing.T) {
 	c := newCluster(t, 2, "token: 10000")
 	for n := 1; n <= 2; n++ {
-		c.write(name(n)+"/usr/sbin/fence_controller", 0o755, strings.ReplaceAll(controllerAgent, "@DIR@", c.dir))
+		c.write(name(n)+"/usr/sbin/fence_controller", 0o755, strings.ReplaceAll(controllerAgent, "@DIR@", c.Dir))
 	}
 	c.start(1, 2)
 	c.awaitOnline(1, 2)

@@ -28,7 +28,7 @@ func remoteFabricCluster(t *testing.T, promotable bool) *cluster {
 	c.moveServiceToRemoteNode()
 	c.loadConfig(1, "location home svc 1: node3")
 	if promotable {
-		c.write("ocf/test/database", 0o755, strings.ReplaceAll(markedDatabaseAgent, "@DIR@", c.dir))
+		c.write("ocf/test/database", 0o755, strings.ReplaceAll(markedDatabaseAgent, "@DIR@", c.Dir))
 		c.run(1, "crm -w resource stop svc")
 		c.run(1, "crm -F configure delete home spare far svc")
 		c.run(1, "crm_attribute -N node4 -n master-svc -v 200")
@@ -57,7 +57,7 @@ func (c *cluster) checkNode4IsNotUnfencedUnderOldCopy() {
 
 // startReplicatedDatabase runs replicatingAgent on three nodes, and waits until node3 is the primary.
 func (c *cluster) startReplicatedDatabase(fencing string) {
-	c.write("ocf/test/replicating", 0o755, strings.ReplaceAll(replicatingAgent, "@DIR@", c.dir))
+	c.write("ocf/test/replicating", 0o755, strings.ReplaceAll(replicatingAgent, "@DIR@", c.Dir))
 	c.awaitOnline(1, 2, 3)
 	c.loadConfig(1, fencing+"primitive svc ocf:test:replicating op monitor interval=2s op monitor interval=3s role=Promoted\n"+
 		"clone db svc meta promotable=true")
@@ -102,7 +102,7 @@ const hookedService = "primitive svc ocf:test:hooked op monitor interval=2s "
 // alone.
 func newHookedCluster(t *testing.T, config string) *cluster {
 	c := newCluster(t, 3, "token: 5000")
-	c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.dir))
+	c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.Dir))
 	c.start(1, 2)
 	c.startWithSeparateDaemon(3, "lrmd")
 	c.awaitOnline(1, 2, 3)
@@ -169,7 +169,7 @@ const (
 // nodes run the programs in the directory bin, or the programs under test if bin is empty.
 func clusterWithQuorumDisk(t *testing.T, bin, fencing string, grows bool) *cluster {
 	c := newCluster(t, 3, "token: 3000")
-	c.bin = cmp.Or(bin, c.bin)
+	c.Bin = cmp.Or(bin, c.Bin)
 	const file = "/etc/corosync/corosync.conf"
 	c.write("quorum-disk", 0o600, strings.Repeat("\x00", 2<<20))
 	full := strings.Replace(c.read(name(1)+file), "provider: corosync_votequorum\n",
@@ -199,7 +199,7 @@ func clusterWithService(t *testing.T) *cluster {
 	t.Helper()
 	c := newCluster(t, 3)
 	for n := 1; n <= 3; n++ {
-		c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(targetRecorder, "@DIR@", c.dir))
+		c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(targetRecorder, "@DIR@", c.Dir))
 	}
 	// Start node3 last to keep it from becoming the DC. The loss of a DC causes an election, after which all nodes
 	// repeat their join.

@@ -39,7 +39,7 @@ func (c *cluster) moveServiceToGuestNode() {
 	for n := 1; n <= 4; n++ {
 		c.write(name(n)+"/etc/pacemaker/authkey", 0o600, key)
 	}
-	c.write("ocf/test/machine", 0o755, strings.NewReplacer("@DIR@", c.dir, "@BIN@", c.bin).Replace(machineAgent))
+	c.write("ocf/test/machine", 0o755, strings.NewReplacer("@DIR@", c.Dir, "@BIN@", c.Bin).Replace(machineAgent))
 	c.loadConfig(1, "primitive vm ocf:test:machine meta remote-node=node4 remote-addr=127.0.0.14\n"+
 		"location host vm 100: node1\nlocation far svc 200: node4")
 	c.awaitService(4)
@@ -124,7 +124,7 @@ func TestFailedDemotionInUnmanagedGuestBlocksPromotion(t *testing.T) {
 func TestGuestServiceStopsWithNewParametersAfterFullRefresh(t *testing.T) {
 	c := startedCluster(t, fenceDevice+service)
 	c.moveServiceToGuestNode()
-	c.write("ocf/test/list", 0o755, strings.ReplaceAll(listAgent, "@DIR@", c.dir))
+	c.write("ocf/test/list", 0o755, strings.ReplaceAll(listAgent, "@DIR@", c.Dir))
 	c.loadConfig(1, "primitive shares ocf:test:list params items=a op monitor interval=2s\nlocation place shares 100: node4")
 	c.awaitCreation("a-node4")
 	c.awaitIdle(1)

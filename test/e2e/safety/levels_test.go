@@ -42,7 +42,7 @@ func clusterWithSeparateCIBs(t *testing.T, config string) *cluster {
 	t.Helper()
 	c := newCluster(t, 3)
 	for n := 1; n <= 3; n++ {
-		c.write(name(n)+"/usr/sbin/fence_outlets", 0o755, strings.ReplaceAll(outletAgent, "@DIR@", c.dir))
+		c.write(name(n)+"/usr/sbin/fence_outlets", 0o755, strings.ReplaceAll(outletAgent, "@DIR@", c.Dir))
 		c.startWithSeparateDaemon(n, "cibd")
 		c.awaitOnline([]int{1, 2, 3}[:n]...)
 	}
@@ -89,10 +89,10 @@ type rack struct {
 // newRack starts a cluster whose DC is node1, and whose service runs on the given node.
 func newRack(t *testing.T, size, holder int, config string) *rack {
 	r := &rack{cluster: newCluster(t, size, "token: 3000"), size: size, dark: map[int]bool{}}
-	r.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", r.dir))
+	r.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", r.Dir))
 	var all []int
 	for n := 1; n <= size; n++ {
-		r.write(name(n)+"/usr/sbin/fence_rack", 0o755, strings.ReplaceAll(rackAgent, "@DIR@", r.dir))
+		r.write(name(n)+"/usr/sbin/fence_rack", 0o755, strings.ReplaceAll(rackAgent, "@DIR@", r.Dir))
 		all = append(all, n)
 	}
 	r.start(1)

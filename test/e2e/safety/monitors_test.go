@@ -36,7 +36,7 @@ func startWithRemoteDaemon(t *testing.T, startRemote func(*cluster), totem ...st
 	c := newCluster(t, 3, totem...)
 	key := string(lab.NewKey())
 	for n := 1; n <= 4; n++ {
-		c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(targetRecorder, "@DIR@", c.dir))
+		c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(targetRecorder, "@DIR@", c.Dir))
 		c.write(name(n)+"/etc/pacemaker/authkey", 0o600, key)
 	}
 	c.start(1)
@@ -156,7 +156,7 @@ exit 0
 // monitor of the replica on the remote node reads its promotion score just after the loss.
 func TestLossOfHolderDoesNotHideAScoreFromAMonitor(t *testing.T) {
 	c := newHolderCluster(t)
-	c.write("ocf/test/scoring", 0o755, strings.ReplaceAll(scoringAgent, "@DIR@", c.dir))
+	c.write("ocf/test/scoring", 0o755, strings.ReplaceAll(scoringAgent, "@DIR@", c.Dir))
 	c.loadConfig(1, "primitive svc ocf:test:scoring op monitor interval=5s timeout=60s "+
 		"op monitor interval=6s timeout=60s role=Promoted\nclone db svc meta promotable=true\n"+
 		"location first db role=Promoted -inf: node2\nlocation second db role=Promoted -inf: node3")

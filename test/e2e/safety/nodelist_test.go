@@ -34,7 +34,7 @@ func clusterWithFencedNode4(t *testing.T) *cluster {
 	t.Helper()
 	c := newCluster(t, 4)
 	for n := 1; n <= 4; n++ {
-		c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(targetRecorder, "@DIR@", c.dir))
+		c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(targetRecorder, "@DIR@", c.Dir))
 	}
 	c.start(1, 2, 3)
 	c.awaitOnline(1, 2, 3)
@@ -108,7 +108,7 @@ func clusterWithStoppedNode4(t *testing.T) *cluster {
 	t.Helper()
 	c := newCluster(t, 4)
 	for n := 1; n <= 4; n++ {
-		c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(targetRecorder, "@DIR@", c.dir))
+		c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(targetRecorder, "@DIR@", c.Dir))
 	}
 	c.start(1, 2, 3, 4)
 	c.awaitOnline(1, 2, 3, 4)
@@ -275,7 +275,7 @@ func TestRandomMembershipChangesStaySafe(t *testing.T) {
 	c := newCluster(t, 5)
 	w := &membershipWalk{cluster: c, rng: rand.New(rand.NewPCG(0, 70)), conf: c.read("node1" + ringConf), listed: []int{1, 2, 3}}
 	for n := 1; n <= 5; n++ {
-		c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(waitingSwitch, "@DIR@", c.dir))
+		c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(waitingSwitch, "@DIR@", c.Dir))
 	}
 	w.writeNodeList()
 	done := make(chan struct{})

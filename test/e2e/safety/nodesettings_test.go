@@ -148,7 +148,7 @@ func TestClusterRenameDoesNotCreateSecondQuorumWithArbiter(t *testing.T) {
 	c.loadConfig(1, fenceDevice+service+"\nlocation home svc 100: node2")
 	c.awaitService(2)
 	c.awaitOutput(2, "corosync-quorumtool -s", "Total votes:      3")
-	c.editNodeList([]string{"cluster_name: safety", "cluster_name: production"}, 1, 2)
+	c.editNodeList([]string{"cluster_name: bare", "cluster_name: production"}, 1, 2)
 	if out := c.run(1, "corosync-cfgtool -R"); !strings.Contains(out, "Stop all nodes") {
 		t.Errorf("the reload must ask for a stop of all nodes, but printed:\n%s", out)
 	}
@@ -164,7 +164,7 @@ func TestClusterRenameDoesNotCreateSecondQuorumWithArbiter(t *testing.T) {
 // This test checks that a quorum disk, unlike an arbitration server, gives no vote to a node with a new cluster name.
 func TestClusterRenameDoesNotCreateSecondQuorumWithQuorumDisk(t *testing.T) {
 	c := clusterWithQuorumDisk(t, "", fenceDevice, false)
-	c.editNodeList([]string{"cluster_name: safety", "cluster_name: production"}, 1, 2)
+	c.editNodeList([]string{"cluster_name: bare", "cluster_name: production"}, 1, 2)
 	c.start(1)
 	c.checkNoSecondQuorumFences(35 * time.Second)
 	c.check(c.runsOn(2)())

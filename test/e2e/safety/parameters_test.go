@@ -65,7 +65,7 @@ func playStrict(t *testing.T, config string, steps ...string) {
 	t.Helper()
 	c := newHookedCluster(t, "")
 	for _, agent := range []string{"strict", "other"} {
-		c.write("ocf/test/"+agent, 0o755, strings.ReplaceAll(strictAgent, "@DIR@", c.dir))
+		c.write("ocf/test/"+agent, 0o755, strings.ReplaceAll(strictAgent, "@DIR@", c.Dir))
 	}
 	c.write("retype.xml", 0o644, `<primitive id="svc" type="other"/>`)
 	c.loadConfig(1, config)
@@ -87,7 +87,7 @@ func playStrict(t *testing.T, config string, steps ...string) {
 		case "await":
 			c.awaitCreation(rest)
 		default:
-			c.run(1, strings.ReplaceAll(step, "@DIR@", c.dir))
+			c.run(1, strings.ReplaceAll(step, "@DIR@", c.Dir))
 		}
 	}
 	c.pause(4 * time.Second)
@@ -178,7 +178,7 @@ func (c *cluster) checkItemBLeftNode3() {
 func TestResourceStopsWithOldAgentAfterBlockedRestart(t *testing.T) {
 	c := newHookedCluster(t, "")
 	for agent, items := range map[string]string{"wide": "a,b", "narrow": "a"} {
-		c.write("ocf/test/"+agent, 0o755, strings.NewReplacer("@DIR@", c.dir, "$OCF_RESKEY_items", items).Replace(listAgent))
+		c.write("ocf/test/"+agent, 0o755, strings.NewReplacer("@DIR@", c.Dir, "$OCF_RESKEY_items", items).Replace(listAgent))
 	}
 	shares := func(agent string) string { return "primitive shares ocf:test:" + agent + " op monitor interval=2s\n" }
 	c.loadConfig(1, shares("wide")+hookedService+"op stop timeout=60s on-fail=block\n"+
@@ -203,7 +203,7 @@ func TestResourceStopsWithOldAgentAfterBlockedRestart(t *testing.T) {
 // parameters, and thus deactivate item b.
 func TestStopUsesNewParametersAfterRefreshAndStackRestart(t *testing.T) {
 	c := startedCluster(t, fenceDevice)
-	c.write("ocf/test/list", 0o755, strings.ReplaceAll(listAgent, "@DIR@", c.dir))
+	c.write("ocf/test/list", 0o755, strings.ReplaceAll(listAgent, "@DIR@", c.Dir))
 	c.loadConfig(1, "primitive shares ocf:test:list params items=a op monitor interval=2s\nlocation home shares 100: node3")
 	c.awaitCreation("a-node3")
 	c.awaitIdle(1)
@@ -224,7 +224,7 @@ func TestStopUsesNewParametersAfterRefreshAndStackRestart(t *testing.T) {
 // agent is a reloadable variant of listAgent, with the shell code in ending appended.
 func clusterWithReloadableList(t *testing.T, items, ending string) *cluster {
 	c := newHookedCluster(t, "")
-	c.write("ocf/test/list", 0o755, strings.NewReplacer("@DIR@", c.dir, "start)", "start | reload-agent)", "<parameters/><actions/>",
+	c.write("ocf/test/list", 0o755, strings.NewReplacer("@DIR@", c.Dir, "start)", "start | reload-agent)", "<parameters/><actions/>",
 		`<parameters><parameter name="items" reloadable="1"/></parameters><actions><action name="reload-agent"/></actions>`,
 	).Replace(listAgent)+ending+"\n")
 	c.loadConfig(1, "primitive shares ocf:test:list params items="+items+" op monitor interval=2s meta migration-threshold=1\n"+
@@ -293,7 +293,7 @@ func TestSettingNewlyDeclaredParameterCausesRestart(t *testing.T) {
 		t.Run(title, func(t *testing.T) {
 			c := startedCluster(t, fenceDevice)
 			c.write("describe", 0o644, fmt.Sprintf(metadata, ""))
-			c.write("ocf/test/db", 0o755, strings.ReplaceAll(describedAgent, "@DIR@", c.dir))
+			c.write("ocf/test/db", 0o755, strings.ReplaceAll(describedAgent, "@DIR@", c.Dir))
 			c.loadConfig(1, "primitive svc ocf:test:db op monitor interval=2s"+preferNode3)
 			c.awaitService(3)
 			c.awaitIdle(1)

@@ -197,7 +197,7 @@ exit 0
 
 // beginPromotion starts a database on node1, node3 and node4, and waits until its promotion on a node is running.
 func (c *cluster) beginPromotion(node int) {
-	c.write("ocf/test/listening", 0o755, strings.ReplaceAll(listeningAgent, "@DIR@", c.dir))
+	c.write("ocf/test/listening", 0o755, strings.ReplaceAll(listeningAgent, "@DIR@", c.Dir))
 	c.loadConfig(1, "primitive svc ocf:test:listening op promote interval=0 timeout=120s\n"+
 		"clone db svc meta promotable=true notify=true\nlocation away db -inf: node2")
 	c.awaitCreation("active-node4")
@@ -243,7 +243,7 @@ func clusterWithConvertedNode4(t *testing.T) *cluster {
 	c := newCluster(t, 4)
 	key := string(lab.NewKey())
 	for n := 1; n <= 4; n++ {
-		c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(targetRecorder, "@DIR@", c.dir))
+		c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(targetRecorder, "@DIR@", c.Dir))
 		c.write(name(n)+"/etc/pacemaker/authkey", 0o600, key)
 	}
 	c.start(1, 2, 3)

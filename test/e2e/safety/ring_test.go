@@ -34,7 +34,7 @@ func (c *cluster) interruptRemoteLinkOnce(trigger string) {
 
 // recordFenceTargets makes the fence agent write the name of its target to fencing.log.
 func (c *cluster) recordFenceTargets() {
-	agent := strings.NewReplacer("@DIR@", c.dir, "case $(cat)", "input=$(cat)\ncase $input",
+	agent := strings.NewReplacer("@DIR@", c.Dir, "case $(cat)", "input=$(cat)\ncase $input",
 		"echo fenced", `echo "$input" | grep ^nodename=`).Replace(fenceAgent)
 	for n := 1; n <= 3; n++ {
 		c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, agent)
@@ -46,7 +46,7 @@ func (c *cluster) recordFenceTargets() {
 func quorumDiskCluster(t *testing.T, bin string) *cluster {
 	t.Helper()
 	c := newCluster(t, 2)
-	c.bin = bin
+	c.Bin = bin
 	c.write("disk", 0o600, strings.Repeat("\x00", 2<<20))
 	for n := 1; n <= 2; n++ {
 		c.check(os.Symlink(c.path("disk"), c.path(name(n), "disk")))

@@ -39,7 +39,7 @@ func sbdPair(t *testing.T, params string) *cluster {
 		c.write(name(n)+"/run/sbd.pid", 0o644, strconv.Itoa(watcher.Process.Pid))
 		c.check(os.Symlink(c.path("c"), c.path(name(n), "c")))
 		c.write(name(n)+"/etc/default/sbd", 0o644, "SBD_DEVICE="+c.path("a")+";"+c.path("b")+";"+c.path(name(n), "c")+"\n")
-		c.write(name(n)+"/usr/sbin/fence_quorate_sbd", 0o755, "#!/bin/sh\nexec "+c.bin+"/quorate ocf fence_quorate_sbd \"$@\"\n")
+		c.write(name(n)+"/usr/sbin/fence_quorate_sbd", 0o755, "#!/bin/sh\nexec "+c.Bin+"/quorate ocf fence_quorate_sbd \"$@\"\n")
 	}
 	c.start(1, 2)
 	c.awaitOnline(1, 2)
@@ -105,7 +105,7 @@ const shortFencingTimeout = 15 * time.Second
 // highest number.
 func newSBDCluster(t *testing.T, bin string, size int, disks []string) *sbdCluster {
 	c := &sbdCluster{newCluster(t, size), disks}
-	c.bin = bin
+	c.Bin = bin
 	for _, disk := range disks {
 		c.write(disk, 0o600, strings.Repeat("\x00", 1<<20))
 		c.run(1, "sbd -d "+c.path(disk)+" create")
@@ -116,7 +116,7 @@ func newSBDCluster(t *testing.T, bin string, size int, disks []string) *sbdClust
 		for _, disk := range disks {
 			c.attachDisk(n, disk)
 		}
-		c.write(name(n)+"/usr/sbin/fence_quorate_sbd", 0o755, "#!/bin/sh\nexec "+c.bin+"/quorate ocf fence_quorate_sbd \"$@\"\n")
+		c.write(name(n)+"/usr/sbin/fence_quorate_sbd", 0o755, "#!/bin/sh\nexec "+c.Bin+"/quorate ocf fence_quorate_sbd \"$@\"\n")
 		c.setSlotName(n, name(n))
 		c.boot(n)
 	}

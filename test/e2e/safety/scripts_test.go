@@ -104,7 +104,7 @@ func runScripts(t *testing.T, scripts map[string]string) {
 // followed by steps, all separated by "|". The test fails if a step fails, or if tracedAgent has seen a violation.
 func runScript(t *testing.T, script string) {
 	c := newCluster(t, 3, "token: 3000")
-	fill := strings.NewReplacer("@DIR@", c.dir, "@BIN@", c.bin).Replace
+	fill := strings.NewReplacer("@DIR@", c.Dir, "@BIN@", c.Bin).Replace
 	key := string(lab.NewKey())
 	for n := 1; n <= 4; n++ {
 		c.write(name(n)+"/etc/pacemaker/authkey", 0o600, key)
@@ -146,7 +146,7 @@ func (c *cluster) runStep(step string) {
 	case "try": // run a command that may fail
 		_, _ = c.try(2, rest)
 	case "sh":
-		c.inNamespace("sh", "-c", "cd "+c.dir+"; "+rest)
+		c.inNamespace("sh", "-c", "cd "+c.Dir+"; "+rest)
 	case "off":
 		c.cutPower(n)
 	case "stop":

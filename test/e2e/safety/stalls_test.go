@@ -40,7 +40,7 @@ func TestBlockedOutputOfSupervisorCausesNoFencing(t *testing.T) {
 	c.check(err)
 	defer r.Close()
 	defer w.Close()
-	cmd := c.command(context.Background(), 3, "quorate", "run", "--root", c.path(name(3)))
+	cmd := c.Node(3).Command(context.Background(), "quorate", "run", "--root", c.path(name(3)))
 	cmd.Stdout, cmd.Stderr = w, w
 	c.check(cmd.Start())
 	go func() { _, _ = io.Copy(io.Discard, r) }()

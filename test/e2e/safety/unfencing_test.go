@@ -39,7 +39,7 @@ func startWithSharedDisk(t *testing.T, deviceParams, config string) *cluster {
 	t.Helper()
 	c := newCluster(t, 3)
 	for n := 1; n <= 3; n++ {
-		c.write(name(n)+"/usr/sbin/fence_disk", 0o755, strings.ReplaceAll(statusAgent, "@DIR@", c.dir))
+		c.write(name(n)+"/usr/sbin/fence_disk", 0o755, strings.ReplaceAll(statusAgent, "@DIR@", c.Dir))
 	}
 	c.startWithSeparateDaemon(1, "crmd")
 	c.start(2, 3)
@@ -147,7 +147,7 @@ func portCluster(t *testing.T, onAttributes, devices string) *cluster {
 	t.Helper()
 	c := newCluster(t, 3)
 	for n := 1; n <= 3; n++ {
-		c.write(name(n)+"/usr/sbin/fence_port", 0o755, strings.NewReplacer("@DIR@", c.dir, "@ON@", onAttributes).Replace(portAgent))
+		c.write(name(n)+"/usr/sbin/fence_port", 0o755, strings.NewReplacer("@DIR@", c.Dir, "@ON@", onAttributes).Replace(portAgent))
 	}
 	c.start(1)
 	c.awaitOnline(1)
@@ -190,8 +190,8 @@ func (c *cluster) installSCSIAgent(node int) {
 	root := c.path(name(node))
 	c.write("shared", 0o644, "")
 	c.write(name(node)+"/persist", 0o755,
-		strings.NewReplacer("@DIR@", c.dir, "@NODE@", name(node)).Replace(persistProgram))
-	c.write(name(node)+"/cmapctl", 0o755, fmt.Sprintf("#!/bin/sh\nQUORATE_ROOT=%s exec %s/quorate corosync-cmapctl \"$@\"\n", root, c.bin))
+		strings.NewReplacer("@DIR@", c.Dir, "@NODE@", name(node)).Replace(persistProgram))
+	c.write(name(node)+"/cmapctl", 0o755, fmt.Sprintf("#!/bin/sh\nQUORATE_ROOT=%s exec %s/quorate corosync-cmapctl \"$@\"\n", root, c.Bin))
 	c.write(name(node)+"/usr/sbin/fence_scsi", 0o755, strings.NewReplacer(
 		"/var/run/cluster", root+"/run/cluster/scsi", "S_ISBLK", "S_ISREG", "/usr/bin/sg_turs", "/bin/true",
 		"/usr/bin/sg_persist", root+"/persist", "/usr/sbin/corosync-cmapctl", root+"/cmapctl",
@@ -214,7 +214,7 @@ func cutOffCluster(t *testing.T, lose func(*cluster)) *cluster {
 	t.Helper()
 	c := newCluster(t, 3, "token: 3000")
 	for n := 1; n <= 3; n++ {
-		c.write(name(n)+"/usr/sbin/fence_disk", 0o755, strings.ReplaceAll(diskAgent, "@DIR@", c.dir))
+		c.write(name(n)+"/usr/sbin/fence_disk", 0o755, strings.ReplaceAll(diskAgent, "@DIR@", c.Dir))
 	}
 	c.write("ocf/test/service", 0o755, strings.Replace(c.read("ocf/test/service"), "<parameters/>",
 		`<parameters><parameter name="mark"><content type="string"/></parameter></parameters>`, 1))
@@ -315,7 +315,7 @@ func twoDiskCluster(t *testing.T, config string) *cluster {
 	}
 	c.start(1, 2, 3)
 	c.awaitOnline(1, 2, 3)
-	c.loadConfig(1, strings.ReplaceAll(config, "@DIR@", c.dir)+"\n"+service+preferNode3+"\nlocation spare svc 50: node1")
+	c.loadConfig(1, strings.ReplaceAll(config, "@DIR@", c.Dir)+"\n"+service+preferNode3+"\nlocation spare svc 50: node1")
 	c.awaitService(3)
 	c.awaitIdle(1)
 	return c
@@ -432,7 +432,7 @@ func TestFencingIsSafeAfterReloadWithNewClusterName(t *testing.T) {
 	c := reservationCluster(t, "key_value=hash")
 	for n := 1; n <= 3; n++ {
 		conf := name(n) + "/etc/corosync/corosync.conf"
-		c.write(conf, 0o644, strings.Replace(c.read(conf), "cluster_name: safety", "cluster_name: other", 1))
+		c.write(conf, 0o644, strings.Replace(c.read(conf), "cluster_name: bare", "cluster_name: other", 1))
 	}
 	t.Log(c.try(1, "corosync-cfgtool -R"))
 	c.pause(3 * time.Second)

@@ -21,15 +21,15 @@ import (
 
 // startFrom starts nodes with the programs in the directory bin.
 func (c *cluster) startFrom(bin string, nodes ...int) {
-	defer func(usual string) { c.bin = usual }(c.bin)
-	c.bin = bin
+	defer func(usual string) { c.Bin = usual }(c.Bin)
+	c.Bin = bin
 	c.start(nodes...)
 }
 
 // startDaemonsFrom starts some daemons of a node with the programs in the directory bin.
 func (c *cluster) startDaemonsFrom(bin string, node int, daemons string) {
-	defer func(usual string) { c.bin = usual }(c.bin)
-	c.bin = bin
+	defer func(usual string) { c.Bin = usual }(c.Bin)
+	c.Bin = bin
 	c.startDaemons(node, daemons)
 }
 
@@ -75,7 +75,7 @@ func variedCluster(t *testing.T, bin string) *cluster {
 	for n := 1; n <= 4; n++ {
 		c.write(name(n)+"/etc/pacemaker/authkey", 0o600, key)
 	}
-	c.write("ocf/test/witness", 0o755, strings.ReplaceAll(witnessAgent, "@DIR@", c.dir))
+	c.write("ocf/test/witness", 0o755, strings.ReplaceAll(witnessAgent, "@DIR@", c.Dir))
 	c.startFrom(bin, 1)
 	c.awaitFirstDC()
 	c.startFrom(bin, 2, 3)
@@ -158,7 +158,7 @@ func TestUpgradeOfOneDaemonDisturbsNothing(t *testing.T) {
 	for daemon := range strings.SplitSeq(allDaemons, ",") {
 		t.Run(daemon, func(t *testing.T) {
 			c := newCluster(t, 3, "token: 3000")
-			c.write("ocf/test/witness", 0o755, strings.ReplaceAll(witnessAgent, "@DIR@", c.dir))
+			c.write("ocf/test/witness", 0o755, strings.ReplaceAll(witnessAgent, "@DIR@", c.Dir))
 			c.startDaemonsFrom(old, 1, strings.Trim(strings.Replace(allDaemons+",", daemon+",", "", 1), ","))
 			c.startDaemonsFrom(old, 1, daemon)
 			c.awaitFirstDC()
@@ -228,7 +228,7 @@ func TestUpgradeOfStoppedClusterKeepsWriteIfOutdatedNodeStartsFirst(t *testing.T
 func TestUpgradeAfterPowerLossKeepsWrites(t *testing.T) {
 	old := releasePrograms(t)
 	c := newCluster(t, 3)
-	for i, bin := range []string{old, c.bin, old, c.bin} {
+	for i, bin := range []string{old, c.Bin, old, c.Bin} {
 		c.startFrom(bin, 1, 2, 3)
 		c.awaitOnline(1, 2, 3)
 		for j := range i {
@@ -398,7 +398,7 @@ func TestUpgradeKeepsDeletionByXPathConsistent(t *testing.T) {
 			c := newCluster(t, 3, "token: 3000")
 			c.startInOrder(present, old, old)
 			if writer == 3 {
-				c.bin = old
+				c.Bin = old
 			}
 			c.loadConfig(writer, fenceDevice+
 				"primitive a ocf:test:service params mark=a op monitor interval=10s\n"+

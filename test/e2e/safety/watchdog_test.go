@@ -198,7 +198,7 @@ func (c *cluster) startAsUnits(nodes ...int) {
 // resource "app" runs on appNode.
 func clusterWithHostTools(t *testing.T, bin string, appNode int) *cluster {
 	c := newCluster(t, 3)
-	c.bin = bin
+	c.Bin = bin
 	c.startAsUnits(1, 2, 3)
 	c.awaitOnline(1, 2, 3)
 	c.loadConfig(1, "property stonith-watchdog-timeout=10s\n"+service+"\nlocation home svc 100: node1\n"+
@@ -215,7 +215,7 @@ const pacemakerDaemons = "cibd,lrmd,pengined,transitiond,crmd"
 // highest number. A cluster of two nodes uses node1 as its tie-breaker, as two-nodes.md describes.
 func watchdogClusterOnLastNode(t *testing.T, bin string, size int, properties string) *cluster {
 	c := newCluster(t, size)
-	c.bin = bin
+	c.Bin = bin
 	var nodes []int
 	for n := 1; n <= size; n++ {
 		conf := name(n) + "/etc/corosync/corosync.conf"
@@ -290,7 +290,7 @@ var fakeWatchdogPrograms = variantFromScript(buildFakeWatchdog).programs
 // fakeWatchdogCluster starts three nodes with watchdog fencing. Node1 and node2 run one service each, and node3 is idle.
 func fakeWatchdogCluster(t *testing.T, bin string, totem ...string) *cluster {
 	c := newCluster(t, 3, totem...)
-	c.bin = bin
+	c.Bin = bin
 	// Turn off segmentation offload, so that the packet filter sees each packet separately.
 	c.inNamespace("ip", "link", "set", "lo", "gso_max_segs", "1")
 	c.start(1, 2, 3)
@@ -331,7 +331,7 @@ func (c *cluster) checkSurvivors(period time.Duration) {
 func TestOneNodeSurvivesSplitWithArbiterAndWatchdogs(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	c := newClusterWithArbiter(t, 2, currentPrograms(t))
-	c.bin = bin
+	c.Bin = bin
 	c.start(1)
 	c.awaitFirstDC()
 	c.start(2)
@@ -406,7 +406,7 @@ func TestWatchdogFencingStillWorksAfterNodeIDChanges(t *testing.T) {
 func TestDisarmedWatchdogIsNotTrustedAfterSlowShutdown(t *testing.T) {
 	bin := programsWithHostTools(t)
 	c := newCluster(t, 5)
-	c.bin = bin
+	c.Bin = bin
 	c.startAsUnits(1, 2, 3, 4, 5)
 	c.awaitOnline(1, 2, 3, 4, 5)
 	dc := c.currentDC()
