@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cli/internal/cibsource"
 )
 
 // This test checks that a command says so if a part of what it was asked to write has no effect.
@@ -19,7 +19,7 @@ func TestIneffectiveWriteIsReported(t *testing.T) {
 		`<nvpair id="off" name="stop-all-resources" value="false"/><nvpair name="maintenance-mode" id-ref="off"/>`+
 		`</cluster_property_set></crm_config></configuration>`+
 		`<status><tickets><ticket_state id="site" granted="true"/></tickets></status>`)
-	shadow, err := cibsource.Read(t.Context(), store)
+	shadow, err := cibio.Read(t.Context(), store)
 	if err != nil {
 		t.Fatal(err)
 	}
