@@ -23,7 +23,9 @@ type Options struct {
 	BatchLimit int // number of actions in flight at which resource actions wait; 0 means no limit
 	// NodeLimit is the maximum number of actions in flight on one node. Zero means no limit. The first runs of
 	// recurring operations wait for this limit, but make no other kind of action wait.
-	NodeLimit      int
+	NodeLimit int
+	// NodeLimits overrides NodeLimit for individual nodes, by node name.
+	NodeLimits     map[string]int
 	MigrationLimit int // maximum number of migrations per node; -1 means no limit
 	// Running lists the actions that the previous transition started and that are still in progress. Each of them is
 	// also an action of this graph.

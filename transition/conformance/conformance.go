@@ -199,7 +199,7 @@ func testRunningAction(t *testing.T, e transition.Engine) {
 func testNodeLimit(t *testing.T, e transition.Engine) {
 	g := startThenMonitorGraph()
 	g.Synapses[1].Inputs = nil
-	r, err := e.Begin(t.Context(), g, transition.Options{MigrationLimit: -1, NodeLimit: 1})
+	r, err := e.Begin(t.Context(), g, transition.Options{MigrationLimit: -1, NodeLimits: map[string]int{"n1": 1}})
 	if err != nil {
 		t.Fatal(err)
 	}

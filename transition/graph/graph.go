@@ -78,6 +78,13 @@ const FencesGuestMeta = "fences_guest"
 // FencesGuest reports whether the action has the meta-attribute [FencesGuestMeta].
 func (a *Action) FencesGuest() bool { return a.Attr("CRM_meta_"+FencesGuestMeta) != "" }
 
+// StartsExclusive reports whether the action starts a resource that must not run on more
+// than one node. It returns false for fence devices and remote connections, because they
+// hold no data.
+func (a *Action) StartsExclusive() bool {
+	return a.Operation == "start" && a.isExclusive()
+}
+
 // NeedsCertificate reports whether the action needs a certificate, which is the DC's proof that the action is safe to
 // run. All promotions need a certificate. A start or a migration needs a certificate if the resource must not run on
 // more than one node.

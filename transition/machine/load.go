@@ -11,6 +11,7 @@ import (
 // nodeLoad counts the actions in flight on each node and enforces the per-node limits.
 type nodeLoad struct {
 	nodeLimit, migrationLimit int
+	limits                    map[string]int // per-node overrides of nodeLimit
 	jobs, migrations          map[string]int // by node name
 	recurring                 map[string]int // the jobs for which [isRecurring] is true, by node name
 	connecting                int            // number of remote connections that are starting
@@ -18,7 +19,7 @@ type nodeLoad struct {
 
 func newLoad(opts transition.Options) nodeLoad {
 	return nodeLoad{
-		nodeLimit: opts.NodeLimit, migrationLimit: opts.MigrationLimit,
+		nodeLimit: opts.NodeLimit, limits: opts.NodeLimits, migrationLimit: opts.MigrationLimit,
 		jobs: map[string]int{}, migrations: map[string]int{}, recurring: map[string]int{},
 	}
 }
@@ -32,11 +33,15 @@ func isLimited(a *graph.Action) bool { return a.Kind == graph.RscOp && !a.Fences
 func (l *nodeLoad) canStart(a *graph.Action) bool {
 	migration := isMigration(a)
 	for _, n := range nodesOf(a) {
+		limit, own := l.limits[n]
+		if !own {
+			limit = l.nodeLimit
+		}
 		jobs := l.jobs[n]
 		if !isRecurring(a) {
 			jobs -= l.recurring[n]
 		}
-		if l.nodeLimit > 0 && jobs >= l.nodeLimit {
+		if limit > 0 && jobs >= limit {
 			return false
 		}
 		if migration && l.migrationLimit >= 0 && l.migrations[n] >= max(l.migrationLimit, 1) {

@@ -35,6 +35,11 @@ func TestStateMachineFollowsTestdataScripts(t *testing.T) {
 				d.MaybeScanArgs(t, "batch", &opts.BatchLimit)
 				d.MaybeScanArgs(t, "node", &opts.NodeLimit)
 				d.MaybeScanArgs(t, "migrations", &opts.MigrationLimit)
+				if d.HasArg("busy") {
+					var node string
+					d.ScanArgs(t, "busy", &node)
+					opts.NodeLimits = map[string]int{node: 1}
+				}
 				if d.HasArg("running") {
 					var id int
 					d.ScanArgs(t, "running", &id)

@@ -197,7 +197,7 @@ type Begin struct {
 	// Actions in the graph that an earlier run fired and that are still in flight. They are
 	// not fired again, and their results are confirmed like any other.
 	Running []*Running `protobuf:"bytes,5,rep,name=running,proto3" json:"running,omitempty"`
-	// Ignored. The limit is the same for all nodes.
+	// Per-node overrides of node_limit, by node name.
 	NodeLimits    map[string]int32 `protobuf:"bytes,6,rep,name=node_limits,json=nodeLimits,proto3" json:"node_limits,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

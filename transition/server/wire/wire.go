@@ -85,6 +85,12 @@ func FromOptions(graph []byte, o transition.Options) *transitionv1.Begin {
 		NodeLimit:      clamp(o.NodeLimit),
 		MigrationLimit: clamp(o.MigrationLimit),
 	}
+	if len(o.NodeLimits) > 0 {
+		b.NodeLimits = make(map[string]int32, len(o.NodeLimits))
+	}
+	for n, limit := range o.NodeLimits {
+		b.NodeLimits[n] = clamp(limit)
+	}
 	for _, r := range o.Running {
 		b.Running = append(b.Running, &transitionv1.Running{ActionId: clamp(r.ActionID), ForMs: r.For.Milliseconds()})
 	}
@@ -97,6 +103,12 @@ func ToOptions(b *transitionv1.Begin) transition.Options {
 		BatchLimit:     int(b.GetBatchLimit()),
 		NodeLimit:      int(b.GetNodeLimit()),
 		MigrationLimit: int(b.GetMigrationLimit()),
+	}
+	if len(b.GetNodeLimits()) > 0 {
+		o.NodeLimits = make(map[string]int, len(b.GetNodeLimits()))
+	}
+	for n, limit := range b.GetNodeLimits() {
+		o.NodeLimits[n] = int(limit)
 	}
 	for _, r := range b.GetRunning() {
 		// Cap the elapsed time at one year. A year is longer than any timeout, but short enough not to overflow a
