@@ -123,11 +123,3 @@ func States() []State {
 		NotDC, ReleaseDC, Recovery, Stopping, Terminate, Halt,
 	}
 }
-
-// Inputs lists all inputs.
-func Inputs() []Input {
-	return []Input{
-		InPending, InElection, InElectionDC, InNotDC, InReleaseDC, InReleaseSuccess, InNodeJoin, InIntegrated,
-		InFinalized, InPECalc, InPESuccess, InTESuccess, InStop, InTerminate, InError, InHalt,
-	}
-}

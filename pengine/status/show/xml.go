@@ -76,9 +76,6 @@ func when(on bool, make func() *etree.Element) *etree.Element {
 	return make()
 }
 
-// NodesXML returns the element that lists all nodes.
-func NodesXML(c *status.Cluster) *etree.Element { return Options{}.NodesXML(c) }
-
 // NodesXML returns the element that lists the selected nodes.
 func (o Options) NodesXML(c *status.Cluster) *etree.Element {
 	list := document.New("nodes")

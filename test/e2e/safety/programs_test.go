@@ -82,15 +82,18 @@ func (v *programVariant) programs(t *testing.T) string {
 	return v.dir
 }
 
-// latestRelease is an installation of the latest release. The tests expect all programs to be
-// in one directory, so the quorate program is hard-linked into the directory that holds the
-// daemons.
-var latestRelease = newProgramVariant(func(image, _ string) error {
-	if err := release.Install(context.Background(), "../../..", release.Latest, image); err != nil {
-		return err
-	}
-	return os.Link(filepath.Join(image, "usr/sbin/quorate"), filepath.Join(image, daemonDir, "quorate"))
-})
+// releaseVariant returns an installation of a release. The tests expect all programs to be in one directory, so the quorate
+// program is hard-linked into the directory that holds the daemons.
+func releaseVariant(commit string) *programVariant {
+	return newProgramVariant(func(image, _ string) error {
+		if err := release.Install(context.Background(), "../../..", commit, image); err != nil {
+			return err
+		}
+		return os.Link(filepath.Join(image, "usr/sbin/quorate"), filepath.Join(image, daemonDir, "quorate"))
+	})
+}
+
+var latestRelease = releaseVariant(release.Latest)
 
 const daemonDir = "usr/libexec/quorate"
 
