@@ -394,9 +394,9 @@ func (w *world) checkTerminations() bool {
 }
 
 // checkReset checks that a machine has a valid reason to reset itself: either fencing it would be justified, or it
-// has lost access to shared storage.
+// has lost access to shared storage or to the SBD disk.
 func (w *world) checkReset(m *machine) {
-	if w.cfg.isFaultless || w.causeToFence(m) == "" && m.hasDisks() {
+	if w.cfg.isFaultless || w.causeToFence(m) == "" && m.hasDisks() && m.hasSBDDisk() {
 		w.fail("G3", "a node reset itself without a cause", "%s", m.name)
 	}
 }
