@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/lrmd"
 )
 
@@ -58,8 +59,9 @@ func (w *world) addToScope(l Line) {
 	}
 }
 
-// widenScope adds the resources that have failed, and those that run on a machine that a fault or a command concerns.
-// A failure counts in later episodes too, because a resource may move back when the failure is cleared or expires.
+// widenScope adds the resources that have failed, and those that run on, prefer or contain a machine that a fault or a
+// command concerns. A failure counts in later episodes too, because a resource may move back when the failure is
+// cleared or expires.
 func (w *world) widenScope() {
 	s := &w.promise.scope
 	for p := range w.recovery.failures { // map order does not affect the result
@@ -67,12 +69,22 @@ func (w *world) widenScope() {
 		s.isLimited = s.isLimited && (p.r == nil || p.r.line.text("on-fail", "") != "standby")
 	}
 	for _, m := range w.machines {
-		if s.isLimited && w.isInScope(m) {
-			for _, service := range m.services { // map order does not affect the result
-				s.add(service.spec)
+		if !s.isLimited || !w.isInScope(m) {
+			continue
+		}
+		for _, r := range w.cfg.resources {
+			if m.mayRun(r) || r.guest == m.name || w.hasLocationOn(r, m) {
+				s.add(r)
 			}
 		}
 	}
+}
+
+// hasLocationOn reports whether a location constraint of the resource names the machine.
+func (w *world) hasLocationOn(r *resource, m *machine) bool {
+	return slices.ContainsFunc([]string{"prefer-", "move-", "ban-"}, func(prefix string) bool {
+		return document.Get(w.recovery.settings[prefix+r.name], "node") == m.name
+	})
 }
 
 func (w *world) isInScope(m *machine) bool {
