@@ -94,6 +94,22 @@ func (r *Resource) DisplacedFailures() []string {
 	return ids
 }
 
+// EndedMonitors returns the sorted IDs of the successful records of recurring operations that no longer run. It returns
+// nil if r is nil.
+func (r *Resource) EndedMonitors() []string {
+	if r == nil {
+		return nil
+	}
+	var ids []string
+	for id, e := range r.Records {
+		if _, isRunning := r.Recurring[id]; id != r.failureID() && status.HistoryInterval(e) > 0 && isSuccess(e) && !isRunning {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
 // isSuccess reports whether a record shows the result that the DC expected.
 func isSuccess(record *etree.Element) bool {
 	return document.Get(record, "op-status") == "0" && document.Get(record, "rc-code") == strconv.Itoa(status.TargetRC(record))

@@ -146,7 +146,11 @@ func (l *machine) withdrawRecord(r *history.Resource, op lrmd.Op, then func(cib.
 // record. After the deletion, the scheduler starts the affected monitors again if they are
 // still needed.
 func (l *machine) forgetDisplacedFailures(rsc string) {
-	for _, id := range l.history.Resource(rsc).DisplacedFailures() {
+	l.forgetRecords(rsc, l.history.Resource(rsc).DisplacedFailures())
+}
+
+func (l *machine) forgetRecords(rsc string, ids []string) {
+	for _, id := range ids {
 		l.history.ForgetRecord(rsc, id)
 		l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(l.uuid, rsc, id)}, nil)
 	}
@@ -211,6 +215,11 @@ func (l *machine) record(res lrmd.Result) {
 	l.Log(step.Info, fmt.Sprintf("Result of %s operation for %s on %s: %d", res.Op.Action, res.Op.Resource, l.name, res.ExitCode),
 		"call_id", res.CallID, "op_status", int(res.Status), "exit_reason", res.ExitReason, "ran", res.Ran,
 		"interval", res.Op.Interval)
+	if res.Op.Action == "monitor" && res.Op.Interval == 0 {
+		// A stop leaves the records of its canceled monitors behind. The scheduler ignores them because they are older
+		// than the last start. The probe overwrites that start, so those monitors would seem to run again.
+		l.forgetRecords(res.Op.Resource, l.history.Resource(res.Op.Resource).EndedMonitors())
+	}
 	l.writeResult(res, l.agent(res.Op.Agent).meta, nil)
 	if res.Op.Interval == 0 && res.Op.Action != "notify" {
 		// If another operation is queued behind the finished operation, the result has just overwritten the
