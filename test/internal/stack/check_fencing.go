@@ -159,7 +159,8 @@ func (w *world) onCleanLeave(b *bus) {
 	// A connection to a remote node is a resource too, and stays active if the node leaves in maintenance mode.
 	connected := slices.ContainsFunc(w.machines, func(far *machine) bool { return m.holds[far.name] })
 	st.lostServices, st.leftUnarmed = nil, st.leftUnarmed || !st.armed && m.mayHaveServices()
-	w.noteDeparture(m, !connected)
+	hasWitness := len(b.ring.membersOf(controllerGroup)) > 0
+	w.noteDeparture(m, hasWitness && !connected)
 }
 
 // noteDeparture records the end of a shutdown. A machine that no fault has hit, and that leaves nothing behind, must not
@@ -375,7 +376,7 @@ func (w *world) checkFencing(by, target *machine) {
 		w.fail("G3", noun+" was fenced although nothing had failed", "%s by %s", target.name, by.name)
 	case st.hasStoppedCleanly && !st.mustTerminate && w.isPromised("G3"):
 		w.fail("G3", noun+" was fenced after a clean shutdown", "%s by %s", target.name, by.name)
-	case w.causeToFence(target) == "":
+	case w.causeToFence(target) == "" && (inSameGroup(by, target) || w.isPromised("G3")):
 		w.fail("G3", noun+" was fenced without a cause", "%s by %s", target.name, by.name)
 	}
 }

@@ -126,6 +126,7 @@ func (w *world) isWhole() bool {
 	}
 	return w.now > w.faultsUntil && !slices.ContainsFunc(w.machines, func(m *machine) bool {
 		isExpected := m.configured || m.remote != nil && (m.on || m.remote.container == "")
-		return isExpected && (!m.isHealthy() || !m.hasDisks() || m.fencingStatus.lastingCause != "")
+		st := &m.fencingStatus
+		return isExpected && (!m.isHealthy() || !m.hasDisks() || st.lastingCause != "" || st.mustTerminate || st.requests > 0)
 	})
 }
