@@ -73,9 +73,8 @@ func (w *world) replaceDisk(m *machine) {
 	m.powerOff("it is replaced")
 	m.disk = cibDisk{replaced: true}
 	w.ledger.wiped, m.fencingStatus.isVoter = true, false
-	if replaced := slices.DeleteFunc(slices.Clone(w.nodes), func(o *machine) bool { return !o.disk.replaced }); w.isMajority(len(replaced)) {
-		w.promise.isAssumptionBroken = true
-	}
+	replaced := slices.DeleteFunc(slices.Clone(w.nodes), func(o *machine) bool { return !o.disk.replaced })
+	w.promise.isAssumptionBroken = w.promise.isAssumptionBroken || w.isMajority(len(replaced))
 	for _, n := range w.ledger.notes {
 		holders := 0
 		for _, o := range w.nodes {
