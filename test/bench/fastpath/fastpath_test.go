@@ -4,229 +4,263 @@
 package fastpath
 
 import (
-	"encoding/json"
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/internal/ipc"
+	"github.com/quorate/quorate/internal/paths"
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/messaging/client"
+	cibv1 "github.com/quorate/quorate/proto/cib/v1"
 )
 
 // sourceRoot is the root of the source tree.
 const sourceRoot = "../../.."
 
-// lightClientCommit is a commit that still has the hand-written gRPC client.
-const lightClientCommit = "4fa336c"
-
-// BenchmarkClient measures a whole run of crm_attribute against a one-node cluster. The
-// CPU time is the sum for the tool, cibd and messagingd.
-func BenchmarkClient(b *testing.B) {
-	old := checkOut(b, lightClientCommit)
-	overlay := map[string]string{
-		"internal/ipc/direct_client.go": readWithReplacements(b, old, "internal/ipc/direct_client.go",
-			"c.invokeAlone(ctx, method, req, reply, opts)", "errNotTaken"),
+// BenchmarkGroup measures the delivery of one message from a client to a client on each node.
+func BenchmarkGroup(b *testing.B) {
+	c := startCluster(b, "messagingd")
+	direct, library := c.join(b, "direct", dialDirect), c.join(b, "library", dialLibrary)
+	for _, load := range []struct{ size, messages int }{{64, 10_000}, {1024, 3000}, {65536, 100}} {
+		b.Run(fmt.Sprint("size=", load.size), func(b *testing.B) {
+			body := make([]byte, load.size)
+			c.compare(b, load.messages, func(n int) { deliver(b, direct, body, n) }, func(n int) { deliver(b, library, body, n) })
+		})
 	}
-	ours := build(b, old, "crm_attribute", nil, "build", "./cmd/quick")
-	library := build(b, old, "crm_attribute", overlay, "build", "./cmd/quick")
-	root, daemons := startNode(b, ours)
+}
 
-	for _, c := range []struct{ name, args string }{
-		{"query", "--name maintenance-mode --query"},
-		{"transient", "--node node1 --lifetime reboot --name load --update VALUE"},
-		{"permanent", "--node node1 --lifetime forever --name site --update VALUE"},
+// BenchmarkCIB measures requests that one client makes one after another.
+func BenchmarkCIB(b *testing.B) {
+	c := startCluster(b, "messagingd", "cibd")
+	single := cibv1.NewStoreClient(dialLibrary(b, c.nodes[0].Socket("cibd")))
+	call := func(req *cibv1.DoRequest) (*cibv1.DoResponse, error) { return single.Do(b.Context(), req) }
+	value := 0
+	write := func(section, format string) func() *cibv1.DoRequest {
+		return func() *cibv1.DoRequest {
+			value++
+			return &cibv1.DoRequest{Op: string(cib.OpModify), Section: section, CanCreate: true, Data: fmt.Appendf(nil, format, value)}
+		}
+	}
+	config := write("nodes", `<node id="1" uname="node1" description="%d"/>`)
+	for deadline := time.Now().Add(startTimeout); ; time.Sleep(100 * time.Millisecond) {
+		resp, err := call(config())
+		if err == nil && resp.GetRefusal() == nil {
+			break
+		}
+		if time.Now().After(deadline) {
+			b.Fatalf("the CIB accepts no writes: %v, %v", resp, err)
+		}
+	}
+	for _, load := range []struct {
+		name     string
+		requests int
+		request  func() *cibv1.DoRequest
+	}{
+		{"configuration", 20, config},
+		{"status", 100, write("status", `<node_state id="1" crm-debug-origin="%d"/>`)},
+		{"query", 300, func() *cibv1.DoRequest { return &cibv1.DoRequest{Op: string(cib.OpQuery), Section: "nodes"} }},
 	} {
-		b.Run(c.name, func(b *testing.B) {
-			value := 0
-			compareCPUTime(b, ours, library, func(tool string) float64 {
-				value++
-				args := strings.ReplaceAll(c.args, "VALUE", strconv.Itoa(value))
-				cmd := command(root, tool, strings.Fields(args)...)
-				before := cpuTime(b, daemons)
-				output(b, cmd)
-				used := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-				return float64((used + cpuTime(b, daemons) - before).Microseconds())
-			})
+		repeat := func(b *testing.B, do exchange) func(int) {
+			return func(n int) {
+				for range n {
+					if resp, err := do(load.request()); err != nil || resp.GetRefusal() != nil {
+						b.Fatal(resp, err)
+					}
+				}
+			}
+		}
+		open := openWrites
+		if load.name == "query" {
+			open = openQueries
+		}
+		socket := c.nodes[0].Socket("cibd")
+		b.Run(load.name+"/stream", func(b *testing.B) {
+			c.compare(b, load.requests, repeat(b, open(b, dialDirect(b, socket))), repeat(b, open(b, dialLibrary(b, socket))))
+		})
+		b.Run(load.name+"/calls", func(b *testing.B) {
+			c.compare(b, load.requests, repeat(b, open(b, dialDirect(b, socket))), repeat(b, call))
 		})
 	}
 }
 
-// BenchmarkCodec measures the cost of delivering one ordered message from a client to the
-// clients on three nodes. It does so by running BenchmarkClients from package
-// messaging/node. That benchmark runs all the nodes and clients in one process.
-func BenchmarkCodec(b *testing.B) {
-	overlay := map[string]string{
-		"messaging/server/wire/fast.go": readWithReplacements(b, sourceRoot, "messaging/server/wire/fast.go",
-			") AppendFrame(", ") unusedAppend(", ") ParseFrame(", ") unusedParse("),
-		"messaging/server/wire/protobuf.go": read(b, "testdata/protobuf.go"),
-	}
-	ours := build(b, sourceRoot, "node.test", nil, "test", "-c", "-vet=off", "./messaging/node")
-	library := build(b, sourceRoot, "node.test", overlay, "test", "-c", "-vet=off", "./messaging/node")
-	metric := regexp.MustCompile(`([0-9.]+) cpu-µs/msg`)
+// An exchange sends one request to cibd and returns the response.
+type exchange func(*cibv1.DoRequest) (*cibv1.DoResponse, error)
 
-	for _, c := range []struct{ size, messages int }{{64, 200_000}, {1024, 50_000}, {65536, 2000}} {
-		b.Run(fmt.Sprintf("size=%d", c.size), func(b *testing.B) {
-			compareCPUTime(b, ours, library, func(program string) float64 {
-				out := output(b, exec.CommandContext(b.Context(), program, "-test.run=^$",
-					fmt.Sprintf("-test.bench=^BenchmarkClients$/senders=1/size=%d$", c.size),
-					fmt.Sprintf("-test.benchtime=%dx", c.messages)))
-				match := metric.FindStringSubmatch(out)
-				if match == nil {
-					b.Fatalf("no CPU time in the output:\n%s", out)
-				}
-				used, err := strconv.ParseFloat(match[1], 64)
+func openWrites(b *testing.B, conn client.Conn) exchange {
+	stream, err := cibv1.NewWriterClient(conn).Writes(b.Context())
+	must(b, err)
+	return func(req *cibv1.DoRequest) (*cibv1.DoResponse, error) {
+		must(b, stream.Send(&cibv1.WritesRequest{Write: req}))
+		resp, err := stream.Recv()
+		return resp.GetAnswer(), err
+	}
+}
+
+func openQueries(b *testing.B, conn client.Conn) exchange {
+	stream, err := cibv1.NewStoreClient(conn).Queries(b.Context())
+	must(b, err)
+	return func(req *cibv1.DoRequest) (*cibv1.DoResponse, error) {
+		must(b, stream.Send(&cibv1.QueriesRequest{Query: req}))
+		resp, err := stream.Recv()
+		return resp.GetAnswer(), err
+	}
+}
+
+func dialDirect(b *testing.B, socket string) client.Conn {
+	conn, err := ipc.DialDirect(socket)
+	must(b, err)
+	b.Cleanup(func() { _ = conn.Close() })
+	return conn
+}
+
+func dialLibrary(b *testing.B, socket string) client.Conn {
+	conn, err := ipc.Dial(socket)
+	must(b, err)
+	b.Cleanup(func() { _ = conn.Close() })
+	return conn
+}
+
+// deliver sends n messages from the first member, and waits until every member has received them.
+func deliver(b *testing.B, members []messaging.Group, body []byte, n int) {
+	var all errgroup.Group
+	all.Go(func() (err error) {
+		for i := 0; i < n && err == nil; i++ {
+			err = members[0].Multicast(b.Context(), body)
+		}
+		return err
+	})
+	for _, g := range members {
+		all.Go(func() error {
+			for left := n; left > 0; {
+				ev, err := g.Next(b.Context())
 				if err != nil {
-					b.Fatal(err)
+					return err
 				}
-				return used
-			})
+				if _, ok := ev.(*messaging.Message); ok {
+					left--
+				}
+			}
+			return nil
 		})
 	}
+	must(b, all.Wait())
 }
 
-// compareCPUTime measures both programs in each iteration and reports the medians.
-// The programs take turns running first. The measure argument returns the CPU time of one
-// operation in microseconds.
-func compareCPUTime(b *testing.B, ours, library string, measure func(program string) float64) {
-	order := []string{ours, library}
-	samples := map[string][]float64{}
-	for b.Loop() {
-		for _, program := range order {
-			samples[program] = append(samples[program], measure(program))
-		}
-		slices.Reverse(order)
-	}
-	median := func(program string) float64 {
-		slices.Sort(samples[program])
-		return samples[program][len(samples[program])/2]
-	}
-	b.ReportMetric(0, "ns/op")
-	b.ReportMetric(median(ours), "ours-cpu-µs")
-	b.ReportMetric(median(library), "library-cpu-µs")
-	b.ReportMetric(100*(1-median(ours)/median(library)), "saved-%")
+// A cluster consists of three nodes with real daemons on the loopback interface.
+type cluster struct {
+	nodes []paths.Tree
+	pids  []int // the daemons, and this process, which holds the clients
 }
 
-// checkOut extracts a commit into a temporary directory and returns the directory.
-func checkOut(b *testing.B, commit string) string {
-	tree, archive := b.TempDir(), filepath.Join(b.TempDir(), "tree.tar")
-	if exec.CommandContext(b.Context(), "git", "-C", sourceRoot, "archive", "-o", archive, commit).Run() != nil {
-		b.Skipf("this benchmark needs a git clone that contains commit %s", commit)
-	}
-	output(b, exec.CommandContext(b.Context(), "tar", "-xf", archive, "-C", tree))
-	return tree
-}
-
-// readWithReplacements returns the text of a source file with the given replacements
-// applied. The replacements are pairs of old and new text.
-func readWithReplacements(b *testing.B, tree, path string, pairs ...string) string {
-	text := read(b, filepath.Join(tree, path))
-	for pair := range slices.Chunk(pairs, 2) {
-		if !strings.Contains(text, pair[0]) {
-			b.Fatalf("%s no longer contains %q: update the benchmark", path, pair[0])
-		}
-		text = strings.ReplaceAll(text, pair[0], pair[1])
-	}
-	return text
-}
-
-// build compiles a program and returns its path. The overlay map replaces source files for this
-// build only: each key is a file's path, and its value is the replacement text.
-func build(b *testing.B, tree, name string, overlay map[string]string, verb string, args ...string) string {
-	dir := b.TempDir()
-	replace := map[string]string{}
-	for path, text := range overlay {
-		replace[path] = filepath.Join(dir, filepath.Base(path))
-		write(b, replace[path], text)
-	}
-	spec, err := json.Marshal(map[string]any{"Replace": replace})
-	if err != nil {
-		b.Fatal(err)
-	}
-	specPath, program := filepath.Join(dir, "overlay.json"), filepath.Join(dir, name)
-	write(b, specPath, string(spec))
-	args = append([]string{verb, "-overlay", specPath, "-ldflags", "-s -w", "-o", program}, args...)
-	cmd := exec.CommandContext(b.Context(), "go", args...)
-	cmd.Dir = tree
-	output(b, cmd)
-	return program
-}
+const startTimeout = time.Minute
 
 const corosyncConf = `totem {
 	version: 2
 	cluster_name: fastpath
 	transport: udpu
 }
-nodelist {
-	node {
-		name: node1
-		nodeid: 1
-		ring0_addr: 127.0.97.1
-	}
-}
 quorum {
 	provider: corosync_votequorum
 }
+nodelist {
 `
 
-// startNode starts messagingd and cibd in a temporary root directory, and waits until the
-// given crm_attribute program can write to the CIB. It returns the root directory and the
-// daemons' PIDs.
-func startNode(b *testing.B, tool string) (root string, pids []int) {
-	root = b.TempDir()
-	write(b, filepath.Join(root, "etc/corosync/corosync.conf"), corosyncConf)
-	write(b, filepath.Join(root, "etc/corosync/authkey"), strings.Repeat("0123456789abcdef", 16))
-	var log strings.Builder
-	for _, name := range []string{"messagingd", "cibd"} {
-		cmd := command(root, build(b, sourceRoot, name, nil, "build", "./cmd/"+name))
-		cmd.Env = append(cmd.Env, "QUORATE_NODE=node1")
-		cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-		if name == "messagingd" {
-			cmd.Stderr = &log
+func startCluster(b *testing.B, daemons ...string) *cluster {
+	programs := b.TempDir()
+	for _, name := range daemons {
+		cmd := exec.CommandContext(b.Context(), "go", "build", "-o", programs, "./cmd/"+name)
+		cmd.Dir = sourceRoot
+		if out, err := cmd.CombinedOutput(); err != nil {
+			b.Fatalf("%v: %v\n%s", cmd, err, out)
 		}
-		if err := cmd.Start(); err != nil {
-			b.Fatal(err)
-		}
-		b.Cleanup(func() {
-			_ = cmd.Process.Kill()
-			_ = cmd.Wait()
-			if b.Failed() && name == "messagingd" {
-				b.Log(log.String())
-			}
-		})
-		pids = append(pids, cmd.Process.Pid)
 	}
-	deadline := time.Now().Add(30 * time.Second)
-	for {
-		out, err := command(root, tool, "--name", "maintenance-mode", "--update", "false").CombinedOutput()
-		if err == nil {
-			break
-		}
-		if time.Now().After(deadline) {
-			b.Fatalf("the node did not start: %v\n%s", err, out)
-		}
-		time.Sleep(100 * time.Millisecond)
+	conf := []byte(corosyncConf)
+	for id := 1; id <= 3; id++ {
+		conf = fmt.Appendf(conf, "node {\nname: node%[1]d\nnodeid: %[1]d\nring0_addr: 127.0.97.%[1]d\n}\n", id)
 	}
-	cibadmin := filepath.Join(filepath.Dir(tool), "cibadmin")
-	if err := os.Symlink(tool, cibadmin); err != nil {
-		b.Fatal(err)
+	c := &cluster{pids: []int{os.Getpid()}}
+	for id := 1; id <= 3; id++ {
+		root := b.TempDir()
+		write(b, filepath.Join(root, "etc/corosync/corosync.conf"), string(conf)+"}\n")
+		write(b, filepath.Join(root, "etc/corosync/authkey"), strings.Repeat("0123456789abcdef", 16))
+		for _, name := range daemons {
+			cmd := exec.CommandContext(b.Context(), filepath.Join(programs, name))
+			cmd.Env = []string{"QUORATE_ROOT=" + root, fmt.Sprint("QUORATE_NODE=node", id)} // no settings for the Go runtime
+			cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+			must(b, cmd.Start())
+			b.Cleanup(func() { _ = cmd.Wait() })
+			c.pids = append(c.pids, cmd.Process.Pid)
+		}
+		c.nodes = append(c.nodes, paths.Tree{Root: root})
 	}
-	output(b, command(root, cibadmin, "--create", "--scope", "nodes", "--xml-text", `<node id="1" uname="node1"/>`))
-	return root, pids
+	return c
 }
 
-// command returns a command that runs a program with QUORATE_ROOT set to the given directory. The program gets no
-// other environment variables, so the caller's Go runtime settings do not affect it.
-func command(root, program string, args ...string) *exec.Cmd {
-	cmd := exec.Command(program, args...) //nolint:noctx // tools exit by themselves; startNode kills daemons
-	cmd.Env = []string{"QUORATE_ROOT=" + root}
-	return cmd
+// join joins a group on every node, and waits until the first member sees all the others.
+func (c *cluster) join(b *testing.B, name string, dial func(*testing.B, string) client.Conn) (members []messaging.Group) {
+	ctx, cancel := context.WithTimeout(b.Context(), startTimeout)
+	defer cancel()
+	for _, n := range c.nodes {
+		bus := client.New(dial(b, n.Socket("messagingd")))
+		g, err := bus.Join(ctx, name)
+		for ; err != nil && ctx.Err() == nil; g, err = bus.Join(ctx, name) {
+			time.Sleep(100 * time.Millisecond)
+		}
+		must(b, err)
+		members = append(members, g)
+	}
+	for {
+		ev, err := members[0].Next(ctx)
+		must(b, err)
+		if change, ok := ev.(*messaging.ConfigChange); ok && len(change.Members) == len(members) {
+			return members
+		}
+	}
+}
+
+// compare runs n operations with each variant in every iteration, in alternating order. It reports the medians of the
+// CPU time and the elapsed time of one operation, and the percentages that the direct variant saves.
+func (c *cluster) compare(b *testing.B, n int, direct, library func(n int)) {
+	var cpu, elapsed [2][]time.Duration
+	variants, order := []func(int){direct, library}, []int{0, 1}
+	for b.Loop() {
+		for _, i := range order {
+			used, start := cpuTime(b, c.pids), time.Now()
+			variants[i](n)
+			elapsed[i] = append(elapsed[i], time.Since(start))
+			cpu[i] = append(cpu[i], cpuTime(b, c.pids)-used)
+		}
+		slices.Reverse(order)
+	}
+	median := func(samples []time.Duration) float64 {
+		slices.Sort(samples)
+		return float64(samples[len(samples)/2].Microseconds()) / float64(n)
+	}
+	b.ReportMetric(0, "ns/op")
+	for name, samples := range map[string][2][]time.Duration{"cpu": cpu, "elapsed": elapsed} {
+		b.ReportMetric(median(samples[0]), name+"-direct-µs")
+		b.ReportMetric(median(samples[1]), name+"-library-µs")
+		b.ReportMetric(100*(1-median(samples[0])/median(samples[1])), name+"-saved-%")
+	}
+}
+
+func must(b *testing.B, err error) {
+	b.Helper()
+	if err != nil {
+		b.Fatal(err)
+	}
 }
 
 // cpuTime returns the total CPU time that the processes have used.
@@ -240,22 +274,6 @@ func cpuTime(b *testing.B, pids []int) (total time.Duration) {
 		total += time.Duration(ts.Nano())
 	}
 	return total
-}
-
-func output(b *testing.B, cmd *exec.Cmd) string {
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		b.Fatalf("%v: %v\n%s", cmd, err, out)
-	}
-	return string(out)
-}
-
-func read(b *testing.B, path string) string {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		b.Fatal(err)
-	}
-	return string(text)
 }
 
 func write(b *testing.B, path, text string) {
