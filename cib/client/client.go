@@ -6,7 +6,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -31,8 +30,7 @@ type Client struct {
 	isForced   bool          // see [Client.Forced]
 	retryLimit time.Duration // see [Client.WithRetries]
 	batcher    *updateBatcher
-	reads      *callStream[cibv1.Store_QueriesClient]
-	writes     *callStream[cibv1.Writer_WritesClient]
+	reads      *queryStream
 }
 
 var (
@@ -46,14 +44,13 @@ func Dial(path string, options ...ipc.DialOption) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("client: dial cibd: %w", err)
 	}
-	api, writer := cibv1.NewStoreClient(conn), cibv1.NewWriterClient(conn)
+	api := cibv1.NewStoreClient(conn)
 	return &Client{
 		conn:    conn,
 		api:     api,
 		errs:    wire.Errors(),
 		batcher: &updateBatcher{},
-		reads:   newCallStream(func(ctx context.Context) (cibv1.Store_QueriesClient, error) { return api.Queries(ctx) }),
-		writes:  newCallStream(func(ctx context.Context) (cibv1.Writer_WritesClient, error) { return openWrites(ctx, writer) }),
+		reads:   newQueryStream(api),
 	}, nil
 }
 
@@ -105,26 +102,22 @@ func (c *Client) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
 
 func (c *Client) do(ctx context.Context, req *cibv1.DoRequest) (*cibv1.DoResponse, error) {
 	if cib.Op(req.GetOp()) != cib.OpQuery {
-		return c.send(ctx, req, c.streamWrite)
+		return c.call(ctx, req)
 	}
 	var resp *cibv1.DoResponse
 	err := c.retry(ctx, func() (err error) {
-		resp, err = c.send(ctx, req, c.streamQuery)
+		if resp = c.reads.query(ctx, req); resp == nil {
+			resp, err = c.call(ctx, req)
+		}
 		return err
 	})
 	return resp, err
 }
 
-// send sends a request over a stream if possible, and otherwise as a single call.
-func (c *Client) send(
-	ctx context.Context, req *cibv1.DoRequest, streamed func(context.Context, *cibv1.DoRequest) (*cibv1.DoResponse, error),
-) (*cibv1.DoResponse, error) {
-	resp, err := streamed(ctx, req)
-	if !errors.Is(err, errNotStreamed) {
-		return resp, err
-	}
+// call sends a request as a single call.
+func (c *Client) call(ctx context.Context, req *cibv1.DoRequest) (*cibv1.DoResponse, error) {
 	var daemon peer.Peer
-	resp, err = c.api.Do(ctx, req, grpc.Peer(&daemon))
+	resp, err := c.api.Do(ctx, req, grpc.Peer(&daemon))
 	if err != nil {
 		return nil, c.convertCallError(err, &daemon)
 	}
@@ -217,7 +210,6 @@ func (c *Client) WatchAfter(ctx context.Context, last cib.Change) (cib.Watch, er
 // Close implements [cib.Store]. It closes only the connection and does not stop the daemon.
 func (c *Client) Close() error {
 	c.reads.close()
-	c.writes.close()
 	return c.conn.Close()
 }
 

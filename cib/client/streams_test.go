@@ -33,8 +33,8 @@ func TestStreamedRequestsBehaveLikeOrdinaryCalls(t *testing.T) {
 	if refused, ok := errors.AsType[*cib.Error](err); !ok || refused.Code != cib.CodeNoSuch {
 		t.Errorf("query without matches: got %v, want CodeNoSuch", err)
 	}
-	if c.reads.end == nil || c.writes.end == nil {
-		t.Error("the queries or the writes use no stream")
+	if c.reads.end == nil {
+		t.Error("the queries use no stream")
 	}
 	stop()
 	if _, err := c.Do(t.Context(), query); !errors.Is(err, ipc.ErrUnavailable) {

@@ -8,35 +8,23 @@ import (
 	"errors"
 	"io"
 
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/quorate/quorate/internal/ipc"
 	cibv1 "github.com/quorate/quorate/proto/cib/v1"
 )
 
-// Writes executes the requests of a stream in order. It keeps receiving while a write waits, because only a failed
-// receive shows that the client of a direct stream has gone, and the write must then be withdrawn.
+// Writes executes the requests of a stream in order.
+//
+// It refuses a direct stream, whose context would not end when the client goes away. A waiting write could then not be
+// withdrawn. The client package of release ad9bb27 tries such a stream, and makes single calls if it is refused.
 func (s *service) Writes(stream cibv1.Writer_WritesServer) error {
-	ctx, cancel := context.WithCancelCause(stream.Context())
-	defer cancel(nil)
-	requests := make(chan *cibv1.WritesRequest)
-	go func() {
-		defer close(requests)
-		if err := receiveWrites(ctx, stream, requests); err != nil {
-			cancel(err)
-		}
-	}()
-	for in := range requests {
-		answer, err := s.doWithTimeout(ctx, in)
-		if err != nil {
-			return err
-		}
-		if err := stream.Send(&cibv1.WritesResponse{Answer: answer}); err != nil {
-			return err
-		}
+	g, ok := stream.(*grpc.GenericServerStream[cibv1.WritesRequest, cibv1.WritesResponse])
+	if ok && ipc.IsDirect(g.ServerStream) {
+		return status.Error(codes.Unimplemented, "the write stream is served only over gRPC")
 	}
-	return context.Cause(ctx)
-}
-
-// receiveWrites passes the requests of a stream to a channel. It returns nil when the client has sent its last request.
-func receiveWrites(ctx context.Context, stream cibv1.Writer_WritesServer, requests chan<- *cibv1.WritesRequest) error {
 	for {
 		in, err := stream.Recv()
 		if errors.Is(err, io.EOF) {
@@ -45,10 +33,12 @@ func receiveWrites(ctx context.Context, stream cibv1.Writer_WritesServer, reques
 		if err != nil {
 			return err
 		}
-		select {
-		case requests <- in:
-		case <-ctx.Done():
-			return ctx.Err()
+		answer, err := s.doWithTimeout(stream.Context(), in)
+		if err != nil {
+			return err
+		}
+		if err := stream.Send(&cibv1.WritesResponse{Answer: answer}); err != nil {
+			return err
 		}
 	}
 }

@@ -41,81 +41,34 @@ func BenchmarkGroup(b *testing.B) {
 	}
 }
 
-// BenchmarkCIB measures requests that one client makes one after another.
-func BenchmarkCIB(b *testing.B) {
+// BenchmarkQuery measures queries of a small section, which one client makes one after another.
+func BenchmarkQuery(b *testing.B) {
 	c := startCluster(b, "messagingd", "cibd")
-	single := cibv1.NewStoreClient(dialLibrary(b, c.nodes[0].Socket("cibd")))
-	call := func(req *cibv1.DoRequest) (*cibv1.DoResponse, error) { return single.Do(b.Context(), req) }
-	value := 0
-	write := func(section, format string) func() *cibv1.DoRequest {
-		return func() *cibv1.DoRequest {
-			value++
-			return &cibv1.DoRequest{Op: string(cib.OpModify), Section: section, CanCreate: true, Data: fmt.Appendf(nil, format, value)}
-		}
-	}
-	config := write("nodes", `<node id="1" uname="node1" description="%d"/>`)
+	socket := c.nodes[0].Socket("cibd")
+	query := &cibv1.DoRequest{Op: string(cib.OpQuery), Section: "nodes"}
+	library := cibv1.NewStoreClient(dialLibrary(b, socket))
 	for deadline := time.Now().Add(startTimeout); ; time.Sleep(100 * time.Millisecond) {
-		resp, err := call(config())
+		resp, err := library.Do(b.Context(), query)
 		if err == nil && resp.GetRefusal() == nil {
 			break
 		}
 		if time.Now().After(deadline) {
-			b.Fatalf("the CIB accepts no writes: %v, %v", resp, err)
+			b.Fatalf("cibd does not answer: %v, %v", resp, err)
 		}
 	}
-	for _, load := range []struct {
-		name     string
-		requests int
-		request  func() *cibv1.DoRequest
-	}{
-		{"configuration", 20, config},
-		{"status", 100, write("status", `<node_state id="1" crm-debug-origin="%d"/>`)},
-		{"query", 300, func() *cibv1.DoRequest { return &cibv1.DoRequest{Op: string(cib.OpQuery), Section: "nodes"} }},
-	} {
-		repeat := func(b *testing.B, do exchange) func(int) {
-			return func(n int) {
-				for range n {
-					if resp, err := do(load.request()); err != nil || resp.GetRefusal() != nil {
-						b.Fatal(resp, err)
-					}
+	streamed := func(api cibv1.StoreClient) func(int) {
+		stream, err := api.Queries(b.Context())
+		must(b, err)
+		return func(n int) {
+			for range n {
+				must(b, stream.Send(&cibv1.QueriesRequest{Query: query}))
+				if resp, err := stream.Recv(); err != nil || resp.GetAnswer().GetRefusal() != nil {
+					b.Fatal(resp, err)
 				}
 			}
 		}
-		open := openWrites
-		if load.name == "query" {
-			open = openQueries
-		}
-		socket := c.nodes[0].Socket("cibd")
-		b.Run(load.name+"/stream", func(b *testing.B) {
-			c.compare(b, load.requests, repeat(b, open(b, dialDirect(b, socket))), repeat(b, open(b, dialLibrary(b, socket))))
-		})
-		b.Run(load.name+"/calls", func(b *testing.B) {
-			c.compare(b, load.requests, repeat(b, open(b, dialDirect(b, socket))), repeat(b, call))
-		})
 	}
-}
-
-// An exchange sends one request to cibd and returns the response.
-type exchange func(*cibv1.DoRequest) (*cibv1.DoResponse, error)
-
-func openWrites(b *testing.B, conn client.Conn) exchange {
-	stream, err := cibv1.NewWriterClient(conn).Writes(b.Context())
-	must(b, err)
-	return func(req *cibv1.DoRequest) (*cibv1.DoResponse, error) {
-		must(b, stream.Send(&cibv1.WritesRequest{Write: req}))
-		resp, err := stream.Recv()
-		return resp.GetAnswer(), err
-	}
-}
-
-func openQueries(b *testing.B, conn client.Conn) exchange {
-	stream, err := cibv1.NewStoreClient(conn).Queries(b.Context())
-	must(b, err)
-	return func(req *cibv1.DoRequest) (*cibv1.DoResponse, error) {
-		must(b, stream.Send(&cibv1.QueriesRequest{Query: req}))
-		resp, err := stream.Recv()
-		return resp.GetAnswer(), err
-	}
+	c.compare(b, 300, streamed(cibv1.NewStoreClient(dialDirect(b, socket))), streamed(library))
 }
 
 func dialDirect(b *testing.B, socket string) client.Conn {
