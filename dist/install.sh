@@ -264,8 +264,4 @@ if machine; then
 		if command -v systemd-tmpfiles >/dev/null; then systemd-tmpfiles --create quorate.conf || true; fi
 	fi
 	if [ -d /run/systemd/system ]; then systemctl daemon-reload; fi
-	# On a node that an older release started, this activates the units that order its stop.
-	if [ "$mode" = install ] && systemctl --quiet is-active quorate-messagingd.service 2>/dev/null; then
-		systemctl start --no-block quorate-state@corosync.service quorate-state@pacemaker.service
-	fi
 fi

@@ -47,11 +47,6 @@ advise_restart() {
 	fi
 }
 
-node_runs() { [ "$package" = quorate ] && systemctl --quiet is-active quorate-messagingd.service; }
-
-# On a node that an older release started, these units activate the units that order its stop.
-state_units="quorate-state@corosync.service quorate-state@pacemaker.service"
-
 # policy_forbids ACTION UNIT... succeeds if Debian's policy-rc.d forbids the action for one of the units.
 policy_forbids() {
 	[ -x /usr/sbin/policy-rc.d ] || return 1

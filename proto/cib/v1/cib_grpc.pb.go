@@ -356,7 +356,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Writer is served on the same socket as Store. Older daemons do not offer it.
+// Writer is served on the same socket as Store.
 type WriterClient interface {
 	// Writes executes requests one after another, as Store.Do would, without the cost of
 	// a separate call for each. An error ends the stream. Errors: CLOSED.
@@ -388,7 +388,7 @@ type Writer_WritesClient = grpc.BidiStreamingClient[WritesRequest, WritesRespons
 // All implementations must embed UnimplementedWriterServer
 // for forward compatibility.
 //
-// Writer is served on the same socket as Store. Older daemons do not offer it.
+// Writer is served on the same socket as Store.
 type WriterServer interface {
 	// Writes executes requests one after another, as Store.Do would, without the cost of
 	// a separate call for each. An error ends the stream. Errors: CLOSED.

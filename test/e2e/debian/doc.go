@@ -6,6 +6,6 @@
 // cluster software.
 //
 // Each script in testdata runs on three freshly booted nodes without Quorate. The nodes'
-// only apt sources are directories under /srv/apt. Scripts that need Debian's packages run
-// only in the full tier, which downloads those packages. Nothing is installed on the host.
+// only apt sources are directories under /srv/apt. The test downloads Debian's packages,
+// but installs nothing on the host.
 package debian

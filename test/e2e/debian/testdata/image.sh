@@ -12,8 +12,6 @@ cd ../../..
 make -s build
 cp bin/quorate "$srv"
 dist/deb/build.sh "$srv/apt/quorate"
-[ -n "${E2E_DEBIAN-}" ] || exit 0
-
 (umask 077 && TZ=Asia/Tokyo dist/deb/build.sh "$srv/apt/again")
 DEB_VERSION=99 dist/deb/build.sh "$srv/apt/newer"
 mkdir -p "$E2E_DEBIAN/partial" "$srv/apt/debian"
