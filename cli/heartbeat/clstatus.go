@@ -130,36 +130,36 @@ func (v view) peers() []peer {
 }
 
 // describe answers a cl_status query about one node, such as nodestatus or clientstatus.
-func (c view) describe(ctx context.Context, question, node, detail string) error {
-	peers := c.peers()
+func (v view) describe(ctx context.Context, question, node, detail string) error {
+	peers := v.peers()
 	i := slices.IndexFunc(peers, func(p peer) bool { return strings.EqualFold(p.name, node) })
 	if i < 0 {
 		return exit.Errorf(exitBadCommand, "Error. May be due to incorrect node name")
 	}
 	switch p := peers[i]; question {
 	case "nodestatus":
-		c.IO.Printf("%s\n", p.state)
+		v.IO.Printf("%s\n", p.state)
 	case "nodetype":
-		c.IO.Printf("%s\n", p.kind)
+		v.IO.Printf("%s\n", p.kind)
 	case "nodeweight":
-		c.IO.Printf("100\n") // heartbeat's default node weight, which ha.cf cannot change
+		v.IO.Printf("100\n") // heartbeat's default node weight, which ha.cf cannot change
 	case "clientstatus":
-		builtIn := slices.Contains([]string{"ccm", "cib", "crmd", "attrd"}, detail) || detail == "ipfail" && len(peers) > len(c.Nodes)
-		c.IO.Printf("%s\n", services.IfElse(builtIn && p.state == "active", "online", "offline"))
+		builtIn := slices.Contains([]string{"ccm", "cib", "crmd", "attrd"}, detail) || detail == "ipfail" && len(peers) > len(v.Nodes)
+		v.IO.Printf("%s\n", services.IfElse(builtIn && p.state == "active", "online", "offline"))
 	default:
-		return c.describeLinks(ctx, p, question == "listhblinks", detail)
+		return v.describeLinks(ctx, p, question == "listhblinks", detail)
 	}
 	return nil
 }
 
-func (c view) describeLinks(ctx context.Context, p peer, list bool, device string) error {
-	links, err := c.linkStates(ctx, p)
+func (v view) describeLinks(ctx context.Context, p peer, list bool, device string) error {
+	links, err := v.linkStates(ctx, p)
 	if err != nil {
 		return fmt.Errorf("cl_status: links to %s: %w", p.name, err)
 	}
 	if list {
 		for _, name := range slices.Sorted(maps.Keys(links)) {
-			c.IO.Printf("\t%s\n", name)
+			v.IO.Printf("\t%s\n", name)
 		}
 		return nil
 	}
@@ -168,16 +168,16 @@ func (c view) describeLinks(ctx context.Context, p peer, list bool, device strin
 		return exit.Errorf(exitBadCommand, "ERROR: node %s has no link named %s: use listhblinks to list the links",
 			p.name, device)
 	}
-	c.IO.Printf("%s\n", services.IfElse(up, "up", "dead"))
+	v.IO.Printf("%s\n", services.IfElse(up, "up", "dead"))
 	return nil
 }
 
 // linkStates reports, for each network device, whether the peer is reachable through it.
-func (c view) linkStates(ctx context.Context, p peer) (map[string]bool, error) {
+func (v view) linkStates(ctx context.Context, p peer) (map[string]bool, error) {
 	if p.kind == "ping" {
 		return map[string]bool{p.name: p.state == "ping"}, nil
 	}
-	bus, err := client.Dial(c.IO.Socket("messagingd"))
+	bus, err := client.Dial(v.IO.Socket("messagingd"))
 	if err != nil {
 		return nil, err
 	}
@@ -195,7 +195,7 @@ func (c view) linkStates(ctx context.Context, p peer) (map[string]bool, error) {
 				name = device
 			}
 		}
-		links[name] = links[name] || p.name == c.Self || l.Connected && strconv.FormatUint(uint64(l.Peer), 10) == p.id
+		links[name] = links[name] || p.name == v.Self || l.Connected && strconv.FormatUint(uint64(l.Peer), 10) == p.id
 	}
 	return links, err
 }

@@ -130,6 +130,7 @@ func (c *cluster) awaitWebOn(on *lab.Node) {
 
 // This test restarts, disables and enables a primitive with crm_resource.
 func TestResourceCanBeRestartedAndStoppedManually(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing, dummy("solo"))
 	before := c.run(active, "systemctl", "show", "-P", "MainPID", lab.WebUnit)

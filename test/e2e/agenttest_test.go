@@ -59,6 +59,7 @@ func (c *cluster) testAgent(t *testing.T, args string) {
 }
 
 func TestDebianResourceAgentsPassAgentChecks(t *testing.T) {
+	t.Parallel()
 	needServers(t)
 	c := recipeCluster(t)
 	for _, a := range debianAgents {
@@ -68,6 +69,7 @@ func TestDebianResourceAgentsPassAgentChecks(t *testing.T) {
 }
 
 func TestDebianFenceAgentsPassAgentChecks(t *testing.T) {
+	t.Parallel()
 	needServers(t)
 	c := newUnconfiguredCluster(t)
 	device := c.Node(2)

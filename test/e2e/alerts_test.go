@@ -77,6 +77,7 @@ location sensors-home sensors inf: node1`)
 }
 
 func TestAlertReachesSNMPTrapReceiver(t *testing.T) {
+	t.Parallel()
 	needServers(t)
 	c := startedCluster(t, 1)
 	c.configure(c.Node(1), noFencing)

@@ -20,6 +20,7 @@ import (
 // The tests in this file check that bad input produces a clear error, loses no data and crashes no daemon.
 
 func TestNodeCannotJoinWithWrongKey(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	odd := c.Node(3)
 	right := c.key
@@ -54,6 +55,7 @@ func containsAny(text string, words ...string) bool {
 }
 
 func TestConfigurationErrorIncludesFileName(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	odd := c.Node(3)
 	c.start(c.Node(1), c.Node(2))
@@ -127,6 +129,7 @@ func (c *cluster) watchForRestarts() func() {
 }
 
 func TestBadRequestsChangeNothing(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	checkNoRestarts := c.watchForRestarts()
@@ -203,6 +206,7 @@ esac
 }
 
 func TestMisbehavingAgentsDoNotAffectOtherResources(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.installBadAgents()
 	c.start(c.members()...)
@@ -269,6 +273,7 @@ func residentMB(pid int) int {
 }
 
 func TestFullDiskRejectsWritesWithoutLosingData(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	small := c.Node(2)
 	// Put the state directory on an 8 MB file system, with its original owner and mode.

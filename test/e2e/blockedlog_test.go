@@ -38,6 +38,7 @@ func (c *cluster) freezeJournal(n *lab.Node, daemons ...string) {
 // This test checks that a node keeps running and stays in the cluster although its daemons cannot write to the log.
 // Another node restarts while the log is blocked.
 func TestBlockedLogCausesNoFencing(t *testing.T) {
+	t.Parallel()
 	c := clusterWithSlowService(t)
 	dc := c.dc()
 	other := c.otherNode(dc)

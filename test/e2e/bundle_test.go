@@ -36,6 +36,7 @@ func newContainerCluster(t *testing.T, engine string) *cluster {
 }
 
 func TestDocumentedBundlesRecoverFromFailures(t *testing.T) {
+	t.Parallel()
 	for _, engine := range []string{"podman", "docker"} {
 		t.Run(engine, func(t *testing.T) {
 			c := newContainerCluster(t, engine)
@@ -100,6 +101,7 @@ func (c *cluster) injectBundleFailures(engine string) {
 }
 
 func TestPodmanBundlePromotesOneReplica(t *testing.T) {
+	t.Parallel()
 	t.Run("host network", func(t *testing.T) { promotedReplica(t, "host", `ip-range-start="198.51.100.101" host-netmask="24"`) })
 	t.Run("control port only", func(t *testing.T) { promotedReplica(t, "bridge", "") })
 }

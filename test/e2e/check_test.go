@@ -35,6 +35,7 @@ func (c *cluster) onAllNodes(script string) {
 }
 
 func TestCheckFindsTheCauseOfEachBreakage(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	node1, node3 := c.Node(1), c.Node(3)
 	c.startWeb(noFencing)
@@ -92,6 +93,7 @@ func TestCheckFindsTheCauseOfEachBreakage(t *testing.T) {
 }
 
 func TestCheckFindsAWrongFencePassword(t *testing.T) {
+	t.Parallel()
 	needServers(t)
 	c := startedCluster(t, 3)
 	node1, device := c.Node(1), c.Node(2)

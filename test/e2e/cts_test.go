@@ -15,6 +15,7 @@ import (
 // This test runs the daemon test suites of Pacemaker 3.0.2. In each suite, the number of
 // passing cases must not fall below the recorded minimum.
 func TestQuoratePassesPacemakerDaemonSuites(t *testing.T) {
+	t.Parallel()
 	source := tier.PacemakerSource(t)
 	needServers(t)
 	for suite, least := range map[string]int{"exec": 49, "fencing": 46, "attrd": 16} {

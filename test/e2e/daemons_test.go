@@ -52,6 +52,7 @@ const pingConstraint = `<rsc_location id="connected" rsc="web"><rule id="connect
 
 // This test kills each daemon in turn with SIGKILL, first on the DC and then on another node.
 func TestClusterRecoversFromKilledDaemons(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	for _, n := range c.members() {
 		c.run(n, "attrd_updater", "-n", "pingd", "-U", "1000")

@@ -43,6 +43,7 @@ type databaseRecipe struct {
 }
 
 func TestGaleraRecipeKeepsAcknowledgedRecords(t *testing.T) {
+	t.Parallel()
 	testDatabaseRecipe(t, databaseRecipe{
 		page:   "galera",
 		server: "mariadbd",
@@ -71,6 +72,7 @@ func TestGaleraRecipeKeepsAcknowledgedRecords(t *testing.T) {
 }
 
 func TestPAFRecipeKeepsAcknowledgedRecords(t *testing.T) {
+	t.Parallel()
 	const psql = "/usr/lib/postgresql/15/bin/psql"
 	local := func(sql string) []string {
 		return []string{"setpriv", "--reuid=postgres", psql, "-XAt", "shop", "-c", sql}
@@ -98,6 +100,7 @@ func TestPAFRecipeKeepsAcknowledgedRecords(t *testing.T) {
 }
 
 func TestRedisRecipeKeepsAcknowledgedRecords(t *testing.T) {
+	t.Parallel()
 	const client = "redis-cli --no-auth-warning -a secret1"
 	testDatabaseRecipe(t, databaseRecipe{
 		page:   "redis",

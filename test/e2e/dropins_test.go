@@ -40,6 +40,7 @@ func (c *cluster) awaitNoJobs(n *lab.Node) {
 // This test checks that the daemons wait for the commands and units that drop-ins put before corosync.service and
 // pacemaker.service, however the node is started. Each prerequisite records the daemons that run when it ends.
 func TestDropInsDelayDaemons(t *testing.T) {
+	t.Parallel()
 	const record = "/bin/sh -c 'sleep 2; echo %N $$(pgrep -l \"^(messagingd|cibd|lrmd|crmd)$$\" | cut -d\" \" -f2) >>/run/seen'\n"
 	c := newCluster(t, 1)
 	n := c.Node(1)
@@ -84,6 +85,7 @@ func TestDropInsDelayDaemons(t *testing.T) {
 
 // This test checks that no daemon starts if a drop-in keeps its unit from starting.
 func TestDropInsCanRefuseStart(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	n := c.Node(1)
 	const (
@@ -119,6 +121,7 @@ func TestDropInsCanRefuseStart(t *testing.T) {
 // This test checks that units and commands that are ordered around pacemaker.service and corosync.service stop in
 // that order, and that a resource that is itself ordered after pacemaker.service does not block the stop.
 func TestUnitsStopInOrderAroundClusterServices(t *testing.T) {
+	t.Parallel()
 	record := func(name string) string {
 		return "ExecStop=/bin/sh -c 'sleep 1; echo " + name +
 			" $$(pgrep -l \"^(messagingd|crmd)$$\" | cut -d\" \" -f2 | sort) >>/var/tmp/stops'\n"
@@ -171,6 +174,7 @@ func errorUnless(ok bool, text string) error {
 
 // This test checks that corosync.service and pacemaker.service are active exactly while their daemons run.
 func TestUnitStatesFollowDaemons(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	n := c.Node(1)
 	c.writeUnits(n, map[string]string{

@@ -16,6 +16,7 @@ const slowAgentPath = "/usr/lib/ocf/resource.d/heartbeat/Slow"
 // resource moves from node1 to node2. The test restarts lrmd on node1 during the stop, and on node2 during the start.
 // The resource agent runs its commands in a new session, as su does, so the commands keep running when lrmd dies.
 func TestResourceMovesDespiteExecutorRestartsOnBothNodes(t *testing.T) {
+	t.Parallel()
 	agent := fmt.Sprintf(`#!/bin/sh
 held() { ip address show lo | grep -q %s; }
 echo $1 >>/run/actions
@@ -55,6 +56,7 @@ esac
 // Debian's Delay agent answers it with "already stopped". The resource would then move while the first stop is still
 // running.
 func TestStopOperationSurvivesExecutorRestartUnderSystemd(t *testing.T) {
+	t.Parallel()
 	const delay = 25 * time.Second
 	for name, command := range map[string]string{
 		"crash":         "systemctl kill --kill-whom=main -s KILL quorate-lrmd",

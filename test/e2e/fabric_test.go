@@ -19,6 +19,7 @@ const keyRequiringAgent = `[ "$1" != start ] || grep -qr "$(uname -n)" /run/lab/
 exec quorate ocf Dummy "$1"`
 
 func TestDebianSCSIFenceAgentsRevokeDiskAccess(t *testing.T) {
+	t.Parallel()
 	needServers(t)
 	for agent, params := range map[string]string{
 		"fence_scsi":  `pcmk_host_list="node1 node2 node3" sg_persist_path=/usr/local/bin/persist sg_turs_path=/bin/true`,

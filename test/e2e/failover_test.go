@@ -112,6 +112,7 @@ func (c *cluster) awaitTakeover(client *lab.Client, from *lab.Node) lab.Outage {
 // This test checks that the web group starts, moves and fails over when it uses Quorate's own resource agents
 // instead of Debian's.
 func TestWebGroupFailsOverWithQuorateAgents(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	own := strings.ReplaceAll(webGroup, `provider="heartbeat"`, `provider="quorate"`)
 	c.configure(c.otherNode(), noFencing, own)
@@ -162,6 +163,7 @@ func (c *cluster) placeWebGroup(active *lab.Node, onDC bool) *lab.Node {
 // With fencing enabled, a lost node's resources must not start elsewhere until the device has confirmed the
 // fencing.
 func TestRecoveryWaitsForFencingConfirmation(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	fencing := options{"stonith-enabled": "true"}
 	active := c.startWeb(fencing, fenceDevice)
@@ -217,6 +219,7 @@ func TestRecoveryWaitsForFencingConfirmation(t *testing.T) {
 // address, so only fencing makes a takeover safe. The test also checks that a short freeze causes neither fencing
 // nor a move.
 func TestFrozenNodeIsFencedBeforeFailover(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	active.Freeze()
@@ -239,6 +242,7 @@ func TestFrozenNodeIsFencedBeforeFailover(t *testing.T) {
 
 // If fencing fails, no resource may be recovered, and the status must show the reason.
 func TestFailedFencingBlocksRecovery(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	c.Fence().Refuse(true)
@@ -267,6 +271,7 @@ func TestFailedFencingBlocksRecovery(t *testing.T) {
 
 // A service that dies must be restarted on the same node within about one monitor interval.
 func TestKilledServiceRestartsOnSameNode(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	client := c.Fetch(floatingIP)
@@ -310,6 +315,7 @@ func TestKilledServiceRestartsOnSameNode(t *testing.T) {
 
 // A service that dies and cannot restart on its node must move to another node.
 func TestServiceMovesAfterPortConflict(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	// Prepare a second server that occupies port 80 on the loopback address. The real server binds

@@ -33,6 +33,7 @@ const levels = `<fencing-topology>
 // In the second scenario, a node is lost, and the fence device on the first fencing level hangs. The cluster must
 // try that device only once and then use the next level.
 func TestNodeIsFencedOnlyOnce(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	c.awaitStatus(active, settleTimeout, "the device is started", func(s *lab.Status) error {
@@ -69,6 +70,7 @@ func TestNodeIsFencedOnlyOnce(t *testing.T) {
 }
 
 func TestSuicidePolicyFencesNodeAfterQuorumLoss(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), options{"no-quorum-policy": "suicide"}, fenceDevice)
 	c.awaitLine(c.Node(1), "crm resource locate fence", "running on")

@@ -15,6 +15,7 @@ import (
 
 // This test checks that three nodes form a cluster and that all of them report the same status.
 func TestClusterFormsAndAllNodesAgree(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	began := time.Now()
 	c.start(c.members()...)
@@ -62,6 +63,7 @@ func withoutTimestamp(text string) string {
 // This test checks that the web group runs on one node and is reachable from all nodes. crm_mon, the kernel and an
 // HTTP client must agree on which node runs the group.
 func TestWebGroupIsReachableFromAllNodes(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	began := time.Now()
 	active := c.startWeb(noFencing)

@@ -30,6 +30,7 @@ func newHypervisorCluster(t *testing.T) *cluster {
 }
 
 func TestVirtualMachineWorksAsGuestNode(t *testing.T) {
+	t.Parallel()
 	c := newHypervisorCluster(t)
 	one, two := c.Node(1), c.Node(2)
 	c.runManualPage("guests")

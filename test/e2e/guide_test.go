@@ -12,6 +12,7 @@ import (
 // on the previous one, so the test runs them in that order on one cluster. The commands need an ssh server, which is
 // one of the lab's optional packages.
 func TestCommandsInGuidesWork(t *testing.T) {
+	t.Parallel()
 	needServers(t)
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), options{}, fenceDevice)

@@ -149,6 +149,7 @@ func (p legacyPair) pullPublicCable() {
 }
 
 func TestClusterRunsFromHeartbeatConfigFiles(t *testing.T) {
+	t.Parallel()
 	p := heartbeatPair(t, "deadtime 4\nauto_failback on")
 	p.awaitText(p.one, "cl_status listnodes", "198.51.100.1 node2 node1")
 	p.run(p.one, "test", "-s", "/var/log/ha-log")
@@ -164,6 +165,7 @@ func longHeartbeatRun(t *testing.T) {
 
 // This test produces the measurements in docs/operations/heartbeat.md.
 func TestClusterPassesHeartbeatAcceptanceTests(t *testing.T) {
+	t.Parallel()
 	longHeartbeatRun(t)
 	p := heartbeatPair(t, "keepalive 1\ndeadtime 8\nauto_failback on")
 	p.stopAndReturn()
@@ -209,6 +211,7 @@ func (p legacyPair) settleWithPings() {
 }
 
 func TestHeartbeatServicesDoNotMoveBackWithoutFailback(t *testing.T) {
+	t.Parallel()
 	longHeartbeatRun(t)
 	p := heartbeatPair(t, "udpport 1694\ndeadtime 4\nauto_failback off")
 	p.settleWithPings()
@@ -234,6 +237,7 @@ func TestHeartbeatServicesDoNotMoveBackWithoutFailback(t *testing.T) {
 }
 
 func TestRgmanagerConfigurationAndCommandsWork(t *testing.T) {
+	t.Parallel()
 	longHeartbeatRun(t)
 	p := newPair(t)
 	config := fmt.Sprintf(`<cluster name="lab" config_version="1"><cman two_node="1" expected_votes="1"/>

@@ -15,6 +15,7 @@ import (
 // This test checks that long ring timeouts do not delay the restart of a hung daemon. The controller would otherwise
 // give up on the daemon first, and have its node fenced.
 func TestHungDaemonIsRestartedDespiteLongRingTimeouts(t *testing.T) {
+	t.Parallel()
 	c := startWithTotem(t, "token: 30000", "consensus: 36000")
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	for _, name := range []string{"lrmd", "cibd"} {

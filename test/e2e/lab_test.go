@@ -16,6 +16,7 @@ import (
 // All other tests depend on the lab, so the tests in this file check the lab itself.
 
 func TestLabNodesAreIsolated(t *testing.T) {
+	t.Parallel()
 	l := resetLab(t)
 	if err := l.Boot(t.Context()); err != nil {
 		t.Fatal(err)

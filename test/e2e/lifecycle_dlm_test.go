@@ -67,6 +67,7 @@ func TestNodeStaysOutIfExpelledOrIfStandInLockspaceIsAbandoned(t *testing.T) {
 }
 
 func TestStopOfCorosyncWaitsForStandInDLM(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 1)
 	n := c.members()[0]
 	for path, text := range map[string]string{"/usr/local/sbin/dlm_controld": dlmStandIn, "/etc/systemd/system/dlm.service": dlmUnit} {

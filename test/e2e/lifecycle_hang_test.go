@@ -19,6 +19,7 @@ import (
 // This test checks that the cluster recovers a failed service although the DC's controller
 // hangs. While the controller hangs, an administrator stops the cluster stack on the DC.
 func TestClusterRecoversWhenHungDCIsStopped(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"control", "stop"} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithSlowService(t)

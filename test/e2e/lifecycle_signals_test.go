@@ -12,6 +12,7 @@ import (
 // This test checks that a node is not fenced, and that its service keeps running, if a cluster
 // daemon dies or restarts. The same must hold if journald or dbus restarts.
 func TestServiceKeepsRunningWhenDaemonsCrashOrRestart(t *testing.T) {
+	t.Parallel()
 	const logSomething = "; sleep 1; crm_attribute -n probe -v 1; crm_resource --refresh -r app"
 	for _, tc := range []struct{ name, command string }{
 		{"control", "systemctl kill --kill-whom=main --signal=KILL quorate-crmd"},
@@ -39,6 +40,7 @@ func TestServiceKeepsRunningWhenDaemonsCrashOrRestart(t *testing.T) {
 
 // This test checks that the controller keeps running and logging after journald has been stopped and started.
 func TestDaemonsSurviveLossOfJournal(t *testing.T) {
+	t.Parallel()
 	c := clusterWithSlowService(t)
 	n := c.otherNode(c.dc())
 	before := n.Processes("crmd")

@@ -56,6 +56,7 @@ func (c *cluster) expectNoFencing(period time.Duration) {
 // but systemd turns that watchdog off when the unit begins to stop. The controller therefore
 // needs a watchdog of its own during the shutdown.
 func TestServiceIsRecoveredIfDCHangsDuringItsShutdown(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"control", "draining"} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithSlowService(t)
@@ -85,6 +86,7 @@ func TestServiceIsRecoveredIfDCHangsDuringItsShutdown(t *testing.T) {
 // This test checks that a badly timed restart of the cluster stack does not get a node fenced. An administrator
 // requests the restart while the node is already stopping its resources because of an earlier shutdown or restart.
 func TestStackRestartWhileResourcesStopCausesNoFencing(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, first, second string }{
 		{"control", "", "restart corosync pacemaker"},
 		{"target after stop", "stop pacemaker", "restart quorate.target"},
@@ -113,6 +115,7 @@ func TestStackRestartWhileResourcesStopCausesNoFencing(t *testing.T) {
 // requests a restart twice, which makes systemd tell all daemons to stop. It then reloads
 // systemd repeatedly.
 func TestDaemonsAreNotKilledWhileResourcesStopSlowly(t *testing.T) {
+	t.Parallel()
 	c := clusterWithSlowService(t)
 	n := c.otherNode(c.dc())
 	c.must(n.WriteFile("/etc/systemd/system/slow.service", 0o644, idleService+"ExecStop=/bin/sleep 35\n"))
@@ -132,6 +135,7 @@ func TestDaemonsAreNotKilledWhileResourcesStopSlowly(t *testing.T) {
 // the failed state. The unit gets into that state when a daemon fails on its first attempt to start. Systemd then
 // restarts the daemon and the node works, but the state of the unit does not change.
 func TestCorosyncRestartIsCleanAfterEarlierDaemonFailure(t *testing.T) {
+	t.Parallel()
 	const failOnce = "[Service]\nExecStartPre=+/bin/sh -c '! rm /run/fail-once'\n"
 	for _, tc := range []struct{ name, fault, units string }{
 		{"control", "true", "corosync"},
@@ -158,6 +162,7 @@ func TestCorosyncRestartIsCleanAfterEarlierDaemonFailure(t *testing.T) {
 // pacemaker.service are down. The node is first started with a mistake in corosync.conf. Once the file is corrected,
 // the node joins the cluster by itself, but those two units stay down.
 func TestCorosyncRestartIsCleanAfterConfigurationFix(t *testing.T) {
+	t.Parallel()
 	c := clusterWithSlowService(t)
 	n := c.otherNode(c.dc())
 	c.stop(n)
@@ -174,6 +179,7 @@ func TestCorosyncRestartIsCleanAfterConfigurationFix(t *testing.T) {
 // This test checks that powering off a machine causes no fencing if the machine's cluster stack is already stopping or
 // restarting.
 func TestPoweroffWhileResourcesStopCausesNoFencing(t *testing.T) {
+	t.Parallel()
 	for _, first := range []string{"stop pacemaker", "restart corosync"} {
 		t.Run(first, func(t *testing.T) {
 			c := clusterWithSlowService(t)

@@ -131,7 +131,7 @@ var quickTests = []string{
 	"TestClusterRecoversFromKilledDaemons",
 	"TestAcknowledgedWritesSurvivePowerLossOnAllNodes",
 	"TestSurvivorKeepsQuorumInTwoNodeMode",
-	"TestMachineShutdownStopsUnitsInOrder",
+	"TestMachineShutdownMovesResourcesAway",
 	"TestRemoteConnectionCanMoveAndFailOver",
 	"TestCommandsInManualWork",
 	"TestRootlessClusterSurvivesNodeLoss",

@@ -33,6 +33,7 @@ func TestCommandsInManualWork(t *testing.T) {
 }
 
 func TestToolsSuggestInitCommandOnUnconfiguredMachine(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	one := c.Node(1)
 	c.run(one, "rm", "/etc/corosync/corosync.conf", "/etc/corosync/authkey")
@@ -48,6 +49,7 @@ func TestToolsSuggestInitCommandOnUnconfiguredMachine(t *testing.T) {
 }
 
 func TestDocumentedTicketCommandsWork(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), options{}, fenceDevice)
 	c.runManualPage("tickets")

@@ -102,6 +102,7 @@ func (c *cluster) pretendDRBD(n *lab.Node) {
 }
 
 func TestDashboardAndRulesFindTheirDataInPrometheus(t *testing.T) {
+	t.Parallel()
 	if _, err := os.Stat("/usr/bin/prometheus"); err != nil {
 		tier.Missing(t, "Prometheus is missing: apt-get install prometheus")
 	}

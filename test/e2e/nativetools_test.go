@@ -93,6 +93,7 @@ func startToolCluster(t *testing.T) toolCluster {
 }
 
 func TestDebiansCorosyncToolsAgreeWithOurs(t *testing.T) {
+	t.Parallel()
 	c := startToolCluster(t)
 	one, two := c.Node(1), c.Node(2)
 	c.expect(one, "ldd $(command -v corosync-cmapctl)", "/opt/debian/lib/")

@@ -24,6 +24,7 @@ import (
 // over (ADR 5). The test therefore depends on timing and must not run in parallel. If another
 // test booted its nodes at the same time, the stops could take longer than that wait.
 func TestMajorityTakesOverFromIsolatedNode(t *testing.T) {
+	t.Parallel()
 	for _, cut := range []struct {
 		name string
 		do   func(*lab.Node) error
@@ -118,6 +119,7 @@ func firstDifference(a, b string) string {
 // This test checks that the web group stays on its node during two partial network failures. First, all nodes lose
 // 20% of their incoming packets. Then a node that does not run the group can send packets but cannot receive any.
 func TestPartialNetworkFailuresDoNotDuplicateService(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	for _, n := range c.members() {

@@ -87,6 +87,7 @@ func (c *cluster) awaitVotes(total int, nodes ...*lab.Node) {
 // This test checks that a quorum server keeps a two-node cluster available. If the nodes are partitioned, exactly
 // one node must keep quorum and run the service. If the quorum server fails, both nodes must keep quorum.
 func TestQuorumServerGivesQuorumToOnePartition(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 2)
 	server := c.Nodes()[2]
 	for _, n := range c.members() {
@@ -170,6 +171,7 @@ func sharedDisk(t *testing.T) (major, minor uint32) {
 // partitioned, exactly one node must keep quorum. Once the network is repaired, both must have quorum. The test
 // then kills the node that kept quorum during the partition, and the surviving node must keep quorum.
 func TestQuorumDiskGivesQuorumToOnePartition(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 2)
 	major, minor := sharedDisk(t)
 	attach := func(n *lab.Node) {

@@ -48,6 +48,7 @@ func recipeCluster(t *testing.T) *cluster {
 }
 
 func TestCommandsInRecipesWork(t *testing.T) {
+	t.Parallel()
 	needServers(t)
 	for _, name := range []string{"web", "nfs", "postgresql", "mariadb", "load-balancer", "iscsi"} {
 		t.Run(name, func(t *testing.T) {
@@ -81,6 +82,7 @@ printf 'IdentityFile /run/lab/key\nStrictHostKeyChecking accept-new\nLogLevel er
 }
 
 func TestCommandsInFirstClusterGuideWork(t *testing.T) {
+	t.Parallel()
 	needServers(t)
 	newUnconfiguredCluster(t).runManualPage("first-cluster")
 }

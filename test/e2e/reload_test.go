@@ -18,6 +18,7 @@ import (
 // number. A second reload adds a node and changes the authentication key. Finally, the added node is removed
 // again.
 func TestReloadChangesAllNodesOrNone(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 2)
 	active := c.startWeb(noFencing)
 	client := c.Fetch(floatingIP)

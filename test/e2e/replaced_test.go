@@ -14,6 +14,7 @@ import (
 // This test checks that a node is listed only once after it rejoins with the same name but a new node ID. Commands
 // that use the name must apply to the node with the new ID.
 func TestNodeIsListedOnceAfterIDChange(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), noFencing, dummy("solo"))
 	one, three := c.Node(1), c.Node(3)

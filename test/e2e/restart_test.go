@@ -42,6 +42,7 @@ const databaseConstraints = `<constraints>
 // cluster must not touch the database or its address, and the first probe must detect that the unrelated service
 // has stopped.
 func TestDatabaseStaysPromotedWhileAllDaemonsRestart(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	one := c.Node(1)
 	c.run(one, "cibadmin", "--replace", "-o", "crm_config", "--xml-text", noFencing.xml())

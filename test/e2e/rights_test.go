@@ -17,6 +17,7 @@ import (
 // This test checks that fencing survives a crash of the executors. It kills the executors on all surviving nodes
 // while a lost node is being fenced. The restarted executors must complete the fencing, and the service must move.
 func TestFencingSurvivesExecutorRestart(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	c.awaitIdle()
@@ -44,6 +45,7 @@ func TestFencingSurvivesExecutorRestart(t *testing.T) {
 // This test checks that the daemons run without root privileges. It also checks some settings that seem to need root,
 // such as a log file in an arbitrary directory. These settings must still work.
 func TestDaemonsWorkWithoutRoot(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 2)
 	const log = "/srv/cluster/log/corosync.log"
 	conf := strings.ReplaceAll(lab.CorosyncConf(2), "to_logfile: no", "to_logfile: yes\n\tlogfile: "+log)
@@ -96,6 +98,7 @@ const rootOnlyHeuristic = `#!/bin/sh
 
 // This test checks that quorum heuristics run as root and can access disks.
 func TestHeuristicsRunAsRoot(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 2)
 	major, minor := sharedDisk(t)
 	for _, n := range c.members() {

@@ -71,6 +71,7 @@ func stall(n *lab.Node) { n.Signal("messagingd", syscall.SIGSTOP) }
 // This test checks that a two-node cluster with watchdogs fails over when its quorum disk is a shared file. Each
 // node accesses the file through its own bindfs mount, which the test can suspend to simulate a hung NFS mount.
 func TestSafeModeFailsOverWithASharedFileAsQuorumDisk(t *testing.T) {
+	t.Parallel()
 	needSBDPackages(t)
 	p := newSafePair(t, "truncate -s 2M /run/lab/witness && mkdir -p /srv/server && "+
 		"{ [ -e /dev/fuse ] || mknod /dev/fuse c 10 229; } && bindfs /run/lab /srv/server",
@@ -103,6 +104,7 @@ func TestSafeModeFailsOverWithASharedFileAsQuorumDisk(t *testing.T) {
 }
 
 func TestSafeModeMovesServiceOffNodeThatCannotPingTheRouter(t *testing.T) {
+	t.Parallel()
 	p := newSafePair(t, "true", "auto_tie_breaker: 1", "auto_tie_breaker_node: 1")
 	one, two, router := p.Node(1), p.Node(2), p.Node(3)
 	page, err := os.ReadFile("../../docs/operations/two-nodes.md")
@@ -129,6 +131,7 @@ func TestSafeModeMovesServiceOffNodeThatCannotPingTheRouter(t *testing.T) {
 }
 
 func TestSafeModeFailsOverWithArbitrationServer(t *testing.T) {
+	t.Parallel()
 	requireWatchdogTests(t)
 	p := safePair{newCluster(t, 2), "true"}
 	for _, n := range p.members() {

@@ -73,6 +73,7 @@ func (c *cluster) hangActiveNode(what string) *lab.Node {
 }
 
 func TestDocumentedSBDCommandsWork(t *testing.T) {
+	t.Parallel()
 	c := newSBDCluster(t, 2, "two_node: 1")
 	c.up()
 	c.startWeb(options{"stonith-enabled": "false", "fencing-check-interval": "1s"})
@@ -82,6 +83,7 @@ func TestDocumentedSBDCommandsWork(t *testing.T) {
 }
 
 func TestSBDResetsNodesOnlyWhenNecessary(t *testing.T) {
+	t.Parallel()
 	requireWatchdogTests(t)
 	c := newSBDCluster(t, 3)
 	c.onAll("printf '%s\n' SBD_DEVICE=" + sbdDisk + " SBD_STARTMODE=clean >>/etc/default/quorate")
@@ -119,6 +121,7 @@ func TestSBDResetsNodesOnlyWhenNecessary(t *testing.T) {
 }
 
 func TestSBDWorksOnQuorumDisk(t *testing.T) {
+	t.Parallel()
 	requireWatchdogTests(t)
 	c := newSBDCluster(t, 2, "device {", "model: disk", "votes: 1", "disk {", "path: "+sbdDisk, "}", "}")
 	c.onAll("systemctl daemon-reload")
@@ -142,6 +145,7 @@ func newDebianSBDCluster(t *testing.T) sbdCluster {
 }
 
 func TestDebianSBDStartsAndStopsWithCluster(t *testing.T) {
+	t.Parallel()
 	c := newDebianSBDCluster(t)
 	one := c.Node(1)
 	c.up()
@@ -187,6 +191,7 @@ func (c sbdCluster) sameListings() {
 // formatted. Debian's sbd watches the disk on node1, and lrmd watches it on node2. The test tries each SBD fence
 // agent against both nodes.
 func TestDebianSBDInteroperatesWithQuorateSBD(t *testing.T) {
+	t.Parallel()
 	c := newDebianSBDCluster(t)
 	c.onAll("echo SBD_DEVICE=" + sbdDisk + " >>/etc/default/sbd")
 	c.run(c.Node(1), "quorate", "sbd", "create")
@@ -220,6 +225,7 @@ func needSBDPackages(t *testing.T) {
 // file on a frozen file system. A write to that file blocks and cannot be interrupted, just like a write to a disk
 // that has lost all its paths.
 func TestSBDFencesDespiteOneHungDisk(t *testing.T) {
+	t.Parallel()
 	requireWatchdogTests(t)
 	c := newSBDCluster(t, 1)
 	c.run(c.Node(1), "sh", "-exc", `mkfs.ext4 -q $0; mount $0 /mnt; truncate -s 1M /a /b /mnt/c

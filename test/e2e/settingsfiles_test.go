@@ -16,6 +16,7 @@ exec /usr/lib/ocf/resource.d/heartbeat/Dummy "$@"
 `
 
 func TestPacemakerSettingsFileTakesEffect(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	node := c.Node(2)
 	for _, n := range c.members() {

@@ -12,6 +12,7 @@ import (
 )
 
 func TestBoothMovesTicketAwayFromLostSite(t *testing.T) {
+	t.Parallel()
 	needServers(t)
 	newUnconfiguredCluster(t).runManualPage("sites")
 }
@@ -53,6 +54,7 @@ func newBoothSites(t *testing.T) *cluster {
 }
 
 func TestBoothAppliesEachTicketLossPolicy(t *testing.T) {
+	t.Parallel()
 	c := newBoothSites(t)
 	first := c.Node(1)
 	for _, n := range c.members() {

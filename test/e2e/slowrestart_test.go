@@ -15,6 +15,7 @@ import (
 // the daemon, the peers must wait for up to the token timeout, because a restart can take seconds on a busy
 // machine. If systemd is not going to restart the daemon, the peers must remove the node without waiting.
 func TestPeersWaitForDeadMessagingDaemonOnlyIfSystemdWillRestartIt(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
 		c.configureNode(n, strings.Replace(lab.CorosyncConf(3), "token: 800", "token: 15000", 1))

@@ -35,6 +35,7 @@ func (c *cluster) awaitStored(n *lab.Node, id string) {
 // deleted. It deletes the directory on the active node twice. After the first deletion, the test recreates the
 // directory as the manual describes. After the second deletion, the test leaves the directory missing.
 func TestDeletedCIBDirectoryIsRestoredWithoutDowntime(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	client := c.Fetch(floatingIP)

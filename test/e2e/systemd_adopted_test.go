@@ -13,6 +13,7 @@ import (
 // which holds the floating IP address and has BindsTo= on the service. The service then
 // crashes before its next monitor. In the control case, the cluster starts the service.
 func TestFailedStopOfWorkerIsNoticedIfServiceWasStartedByHand(t *testing.T) {
+	t.Parallel()
 	for _, title := range []string{"control", "adopted"} {
 		t.Run(title, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -40,6 +41,7 @@ func TestFailedStopOfWorkerIsNoticedIfServiceWasStartedByHand(t *testing.T) {
 // to the service with PartOf=. The mount's unit file is later removed, and the service moves. In the control case, the
 // mount was never a resource.
 func TestFormerFilesystemResourceStopsWithItsService(t *testing.T) {
+	t.Parallel()
 	const mountFile = "/etc/systemd/system/srv-data.mount"
 	for _, title := range []string{"control", "former resource"} {
 		t.Run(title, func(t *testing.T) {
@@ -61,7 +63,7 @@ func TestFormerFilesystemResourceStopsWithItsService(t *testing.T) {
 			c.run(node, "crm_attribute", "-n", "maintenance-mode", "-v", "true")
 			c.awaitIdle()
 			if title != "control" {
-				c.run(node, "crm", "-F", "configure", "delete", "fs")
+				c.run(node, "sh", "-ec", forceDelete+"fs")
 				c.run(node, "crm_resource", "--refresh")
 				c.awaitIdle()
 			}

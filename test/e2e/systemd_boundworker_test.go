@@ -10,6 +10,7 @@ import "testing"
 // the resource's unit, so systemd stops the worker as soon as that unit fails to start. This happens before lrmd checks
 // the unit again.
 func TestFailedStopOfWorkerWithBindsToIsNoticed(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, tie, stop string }{
 		{"control with a working command", "BindsTo", deleteAddressCommand},
 		{"control with a part", "PartOf", "/bin/false"},
@@ -33,6 +34,7 @@ func TestFailedStopOfWorkerWithBindsToIsNoticed(t *testing.T) {
 // re-executes itself. The next start of the resource times out while the worker's start job is
 // still queued, so the worker never runs again and keeps its old state.
 func TestStaleFailedStateOfWorkerCausesNoFencing(t *testing.T) {
+	t.Parallel()
 	const leftover = "ExecStart=/bin/sh -c 'trap \"\" TERM; sleep 1000 &'\nTimeoutStopSec=2\n"
 	for _, tc := range []struct{ name, command string }{
 		{"control", ""},

@@ -41,6 +41,7 @@ func (c *cluster) checkMountedOnce() {
 // The resource has on-fail=block, and an administrator runs a cleanup while the file system is
 // still mounted.
 func TestProbeFindsBusyMountAfterFailedStop(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		name, tie   string
 		restartLrmd bool
@@ -83,6 +84,7 @@ func TestProbeFindsBusyMountAfterFailedStop(t *testing.T) {
 // unmount is attempted in the last second of the stop timeout. The unmount waits for a service that is slow to stop. In
 // the control case, that service stops early.
 func TestStopFailsIfUnmountFailsJustBeforeTimeout(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, delay string }{{"control", "1"}, {"late", "3.05"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{

@@ -13,6 +13,7 @@ import (
 // The tests of package agents/systemd whose names begin with TestReal manage real units, so they need a machine that
 // runs systemd. This test runs them on a node.
 func TestSystemdClassPassesItsTestsOnANode(t *testing.T) {
+	t.Parallel()
 	n := newCluster(t, 1).Node(1)
 	const program = "/root/systemd.test"
 	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-o", filepath.Join(n.Root(), program), "../../agents/systemd")

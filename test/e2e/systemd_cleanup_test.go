@@ -12,6 +12,7 @@ import (
 // has to kill that process, and therefore marks the unit as failed. The test moves the unit once by putting its
 // node into standby, and once by stopping the node's stack.
 func TestOneshotUnitMovesDespiteLeftoverProcess(t *testing.T) {
+	t.Parallel()
 	const (
 		name = "leftover"
 		text = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStop=/bin/true\nTimeoutStopSec=3\n" +

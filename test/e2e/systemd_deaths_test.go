@@ -46,6 +46,7 @@ func (c *cluster) checkDaemonsAreRestarted(t *testing.T, signal string, agents .
 // nothing itself, and only starts the daemon's unit (see umbrellaService). The test covers the resource classes
 // systemd, service and lsb. The init scripts pass every action on to systemd.
 func TestDeadDaemonOfUmbrellaUnitIsRestarted(t *testing.T) {
+	t.Parallel()
 	files := map[string]string{}
 	for _, name := range []string{"dbunit", "dbservice", "dblsb"} {
 		files["/etc/init.d/"+name] = debianScript("exit 1\n")
@@ -61,6 +62,7 @@ func TestDeadDaemonOfUmbrellaUnitIsRestarted(t *testing.T) {
 // actual servers (see umbrellaService). The test uses the resource class "service", which
 // prefers the init script.
 func TestDebianPostgreSQLIsRestartedAfterCrash(t *testing.T) {
+	t.Parallel()
 	c := clusterWithUnits(t, nil)
 	node := c.Node(1)
 	c.onAll("systemctl unmask postgresql; systemctl stop postgresql")
@@ -77,6 +79,7 @@ func TestDebianPostgreSQLIsRestartedAfterCrash(t *testing.T) {
 // This test checks that the cluster restarts the dead daemon of a unit with RemainAfterExit=yes. If systemd does
 // not know the daemon's PID, the executor must instead warn that the death of the daemon could go unnoticed.
 func TestDeadDaemonIsRestartedDespiteRemainAfterExit(t *testing.T) {
+	t.Parallel()
 	unit := func(name, settings string) string {
 		return fmt.Sprintf("[Service]\nType=forking\nRemainAfterExit=yes\n%s\n"+
 			"ExecStart=/bin/sh -c 'echo >>/run/%s.starts; sleep infinity & echo $$! >/run/%[2]s.pid'\n", settings, name)

@@ -48,6 +48,7 @@ func (c *cluster) checkUnitRunsOnlyOnNode2(unit string) {
 // service with PartOf=, even if that unit is not an active service. In one case, the tied unit is a timer. In the other
 // case, it is a long-running oneshot job, which systemd shows as "activating" while it runs.
 func TestTimersAndJobsStopWithTheirService(t *testing.T) {
+	t.Parallel()
 	for part, text := range map[string]string{
 		"job.timer":    "[Timer]\nOnActiveSec=1\nOnUnitActiveSec=1\nAccuracySec=100ms\n",
 		"long.service": "[Service]\nType=oneshot\nExecStart=/bin/sleep infinity\n",
@@ -74,6 +75,7 @@ func TestTimersAndJobsStopWithTheirService(t *testing.T) {
 // This test checks that a worker unit stops together with a service, even after the service's unit file has been
 // removed. That file listed the worker in PropagatesStopTo=.
 func TestStopIsPropagatedAfterUnitFileIsRemoved(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, command string }{
 		{"control", standbyOfNode1},
 		{"removed file", removeApp + standbyOfNode1},
@@ -94,6 +96,7 @@ func TestStopIsPropagatedAfterUnitFileIsRemoved(t *testing.T) {
 // it. In the restart case, the failed stop leaves the IP address in place, so the start fails
 // too.
 func TestLaterCommandDoesNotHideFailedStopCommand(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, command string }{
 		{"control", "systemctl stop vip"},
 		{"restart", "systemctl restart vip || true"},
@@ -117,6 +120,7 @@ func TestLaterCommandDoesNotHideFailedStopCommand(t *testing.T) {
 // This test ties several units to a service with PartOf=. Those units must stop in the order given by their After=
 // settings. This must hold even if the service's unit file has become invalid and its daemon has exited.
 func TestWorkersStopInOrderDespiteInvalidUnitFile(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, command string }{
 		{"control", invalidateApp + crashApp},
 		{"clean exit", invalidateApp + quitApp},

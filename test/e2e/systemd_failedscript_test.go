@@ -13,6 +13,7 @@ import (
 // instead of the cluster. The stop action fails halfway: the status action then reports "stopped", but the floating IP
 // address has not been released. An unrelated unit stops slowly, which delays the node's shutdown.
 func TestFailedStopOfInitScriptIsNoticed(t *testing.T) {
+	t.Parallel()
 	files := map[string]string{
 		"slow.service": "[Unit]\nBefore=quorate-messagingd.service\n" + idleService + "ExecStop=/bin/sleep 10\n",
 		"/etc/init.d/db": `#!/bin/sh

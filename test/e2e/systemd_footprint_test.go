@@ -21,6 +21,7 @@ func (c *cluster) succeedsOn(n *lab.Node, command string) bool {
 // the unit with a new unit that has the same alias, and then refreshes the resource. If the probe missed the new
 // unit, the cluster would start a second copy. In the control case, the administrator only restarts the old unit.
 func TestProbeFindsServiceAfterAliasMovesToNewUnit(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, upgrade string }{
 		{"control", "systemctl restart db"},
 		{"new unit", "systemctl disable --now db1 && systemctl enable db2 && systemctl start db"},
@@ -54,6 +55,7 @@ func TestProbeFindsServiceAfterAliasMovesToNewUnit(t *testing.T) {
 // mounted. The mount unit starts and stops together with the target, but the file system is busy when the cluster
 // stops the target. Each test case ties the mount unit to the target with a different setting.
 func TestBusyMountBlocksMoveOfSystemdTargetForEveryDependencyType(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, tie string }{
 		{"control", "PartOf=app.target"},
 		{"BindsTo", "BindsTo=app.target"},
@@ -81,6 +83,7 @@ func TestBusyMountBlocksMoveOfSystemdTargetForEveryDependencyType(t *testing.T) 
 // its PID file, and the start command then fails on node1. The daemon on node1 must be gone before the service
 // starts on node2. In the control case, the resource is the service itself.
 func TestFailedStartOfSystemdTargetLeavesNoDaemon(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, unit string }{{"control", "app"}, {"part of a target", "app.target"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -105,6 +108,7 @@ func TestFailedStartOfSystemdTargetLeavesNoDaemon(t *testing.T) {
 // older process, and the service refuses to start because the file exists. The stop that follows must leave the
 // process alone, and node1 must not be fenced. In the control case, no process has that PID.
 func TestStalePIDFileDoesNotHarmAnotherProcess(t *testing.T) {
+	t.Parallel()
 	const bystanderPID = "$(systemctl show --value -p MainPID bystander)"
 	for _, tc := range []struct{ name, pid, bystander string }{
 		{"control", "4000000", idleService},
@@ -134,6 +138,7 @@ func TestStalePIDFileDoesNotHarmAnotherProcess(t *testing.T) {
 // has failed. The cluster must not wait for the start timeout, even if the failed start has left a daemon running
 // in another cgroup.
 func TestFailedStartIsReportedBeforeTimeout(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, launcher string }{{"control", ""}, {"another scope", inAnotherScope}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{

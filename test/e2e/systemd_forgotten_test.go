@@ -39,6 +39,7 @@ func slowDaemon(launcher, exitSeconds string) map[string]string {
 // This test checks that a stop fails if the daemon needs a minute to exit and the stop timeout is 15 s. That must
 // hold whether the daemon runs inside or outside the unit's cgroup.
 func TestStopFailsIfMainProcessExitsTooSlowly(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, launcher string }{{"control", ""}, {"another scope", inAnotherScope}} {
 		t.Run(tc.name, func(t *testing.T) {
 			const systemdKnowsDaemon = `[ "$(systemctl show --value -p MainPID vip)" = "$(cat /run/vipd.pid)" ]`
@@ -52,6 +53,7 @@ func TestStopFailsIfMainProcessExitsTooSlowly(t *testing.T) {
 // This test checks that a stop still waits for the daemon to exit if the stop is repeated after an executor crash.
 // The daemon needs 11 s to exit, and the executor crashes while the first stop is waiting.
 func TestRepeatedStopWaitsForMainProcess(t *testing.T) {
+	t.Parallel()
 	const crash = `systemd-run --quiet sh -c 'until [ -e /run/vipd.exiting ]; do sleep 0.1; done; sleep 2; ` +
 		`systemctl kill --kill-whom=main -s KILL quorate-lrmd'`
 	for _, tc := range []struct{ name, launcher, command string }{
@@ -71,6 +73,7 @@ func TestRepeatedStopWaitsForMainProcess(t *testing.T) {
 // is removed. The resource refers to the unit by that alias, just as systemd:bind9 refers to named.service. The
 // test runs "systemctl disable", which removes the alias but leaves the service running.
 func TestRemovingAUnitAliasDoesNotDuplicateService(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, unit string }{{"control", "vip"}, {"alias", "address"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -96,6 +99,7 @@ func TestRemovingAUnitAliasDoesNotDuplicateService(t *testing.T) {
 // launches the daemon, and the daemon writes its PID file. The start command then fails on node1. The daemon on
 // node1 must be gone before the service starts on node2.
 func TestFailedStartOfForkingServiceLeavesNoDaemon(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, launcher string }{{"control", ""}, {"another scope", inAnotherScope}} {
 		t.Run(tc.name, func(t *testing.T) {
 			files := forkingDaemon(tc.launcher, "0", "[ ! -e /run/vip.fail ]")
@@ -116,6 +120,7 @@ func TestFailedStartOfForkingServiceLeavesNoDaemon(t *testing.T) {
 // the daemon. The resource prefers node2. If the probe reported "stopped", the cluster would start the service on
 // node2 while systemd restarts it on node1.
 func TestProbeDetectsPendingRestartBySystemd(t *testing.T) {
+	t.Parallel()
 	const restart = "[Service]\nRestart=on-failure\nRestartSec=5\n"
 	for _, tc := range []struct{ name, class, override string }{
 		// The cluster's drop-in file normally disables Restart=. The override file in this case takes precedence over
@@ -151,6 +156,7 @@ func TestProbeDetectsPendingRestartBySystemd(t *testing.T) {
 // mounted. The mount unit is tied to the target with PartOf=, and the file system is busy when the cluster stops
 // the target.
 func TestBusyMountPreventsSystemdTargetFromMoving(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, unit string }{{"control", "srv-data.mount"}, {"target", "app.target"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{

@@ -36,7 +36,7 @@ func handOverToApp(t *testing.T, unit string, isResource bool, files map[string]
 	c.run(node, "crm_attribute", "-n", "maintenance-mode", "-v", "true")
 	c.awaitIdle()
 	if isResource {
-		c.run(node, "crm", "-F", "configure", "delete", "old")
+		c.run(node, "sh", "-ec", forceDelete+"old")
 		c.run(node, "crm_resource", "--refresh")
 		c.awaitIdle()
 	}
@@ -51,6 +51,7 @@ func handOverToApp(t *testing.T, unit string, isResource bool, files map[string]
 // with PartOf= is busy. This must hold even if the mount used to be a separate systemd
 // resource.
 func TestStopFailsIfMountThatWasOnceAResourceIsBusy(t *testing.T) {
+	t.Parallel()
 	for _, title := range []string{"control", "former resource"} {
 		t.Run(title, func(t *testing.T) {
 			c := handOverToApp(t, "srv-data.mount", title != "control", map[string]string{
@@ -71,6 +72,7 @@ func TestStopFailsIfMountThatWasOnceAResourceIsBusy(t *testing.T) {
 // This test ties a oneshot unit to a resource with PartOf=. If the unit's stop command fails, the cluster must notice
 // the failure. This must hold even if that unit used to be a separate resource.
 func TestFailedStopOfDeletedSystemdResourceIsNoticed(t *testing.T) {
+	t.Parallel()
 	for _, title := range []string{"control", "former resource"} {
 		t.Run(title, func(t *testing.T) {
 			c := handOverToApp(t, "worker.service", title != "control", map[string]string{
@@ -89,8 +91,9 @@ func TestFailedStopOfDeletedSystemdResourceIsNoticed(t *testing.T) {
 // of the deletion. For example, the unit is first stopped by hand, or the resource's ID is
 // reused.
 func TestFailedStopOfUnitThatWasOnceAResourceIsNoticed(t *testing.T) {
+	t.Parallel()
 	const (
-		remove  = "crm -F configure delete old; crm_resource --refresh"
+		remove  = forceDelete + "old; crm_resource --refresh"
 		byHand  = "systemctl stop worker; crm_resource --refresh; crm_resource --wait; " + remove
 		reuseID = "crm configure primitive old ocf:pacemaker:Dummy; crm_resource --wait; "
 		restart = "systemctl restart quorate-lrmd; " +
@@ -137,6 +140,7 @@ func TestFailedStopOfUnitThatWasOnceAResourceIsNoticed(t *testing.T) {
 // unit is still running. The worker is tied to the service with PartOf=. It used to be a
 // separate resource, which an administrator stopped by hand and then deleted.
 func TestProbeFindsWorkerThatWasOnceAResource(t *testing.T) {
+	t.Parallel()
 	worker := addressUnit("oneshot", deleteAddressCommand)
 	c := startAppOnNode1(t, "2s", map[string]string{
 		"app.service":    idleService,

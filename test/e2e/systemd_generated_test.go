@@ -18,6 +18,7 @@ func debianScript(body string) string { return "#!/bin/sh\n. /lib/lsb/init-funct
 // script, and that unit stays active after the daemon's death. The cluster must not restart a service whose script has
 // no status action, or whose status action always reports "stopped".
 func TestDeadDaemonOfGeneratedUnitIsRestarted(t *testing.T) {
+	t.Parallel()
 	daemon := debianScript(`name=${0##*/}
 case $1 in
 start) echo >>/run/$name.starts; start-stop-daemon -S -b -m -p /run/$name.pid -x /bin/sleep -- 1000 ;;
@@ -58,6 +59,7 @@ esac
 // node2. In the "cleanup" cases, the failure is cleaned up in maintenance mode, so only a probe can tell the
 // cluster about the daemon.
 func TestFailedStartOfInitScriptLeavesNoDaemon(t *testing.T) {
+	t.Parallel()
 	script := debianScript(`case $1 in
 start) setsid sleep 4242 </dev/null >/dev/null 2>&1 & echo $! >/run/db.pid
 	while [ -e /run/db.slow ]; do sleep 0.2; done; [ ! -e /run/db.bad ] ;;

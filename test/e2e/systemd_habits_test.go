@@ -31,6 +31,7 @@ func (c *cluster) expectEvents(want string) {
 // as if to announce the address. If the executor mistook the helper for the service's daemon, it would wrongly conclude
 // that the service had stopped when the helper exited.
 func TestBackgroundProcessDoesNotHideFailedStopOfScript(t *testing.T) {
+	t.Parallel()
 	for name, helper := range map[string]string{"foreground": "sleep 2", "background": "sleep 2 &"} {
 		t.Run(name, func(t *testing.T) {
 			script := "#!/bin/sh\n[ $1 = start ] || exit 1\n" + addAddressCommand + "\n" + helper + "\n"
@@ -44,6 +45,7 @@ func TestBackgroundProcessDoesNotHideFailedStopOfScript(t *testing.T) {
 // A probe must therefore not report the service as stopped. After such a report, the cluster would not run a stop
 // action, and the parts would keep running.
 func TestProbeDetectsRunningPartOfCrashedUnit(t *testing.T) {
+	t.Parallel()
 	for name, command := range map[string]string{
 		"no probe":         "true",
 		"refresh":          "crm_resource --refresh -r r0",
@@ -70,6 +72,7 @@ func TestProbeDetectsRunningPartOfCrashedUnit(t *testing.T) {
 // umbrellaService). The start must not complete until those other units have started. The umbrella unit suite.service
 // starts db.service. The resource app.service is ordered after suite.service, so it must not start before db.service.
 func TestStartWaitsForPartsOfUnit(t *testing.T) {
+	t.Parallel()
 	for _, order := range []string{"Before", "After"} {
 		t.Run(order, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -88,6 +91,7 @@ func TestStartWaitsForPartsOfUnit(t *testing.T) {
 // killed. The daemon runs either in the resource's own unit or in a second unit that is tied
 // to it.
 func TestKilledDaemonIsReportedAsResourceFailure(t *testing.T) {
+	t.Parallel()
 	files := map[string]string{
 		"plain.service": idleService,
 		// These two units depend on each other in the same way as Debian's postgresql.service and
@@ -114,6 +118,7 @@ func TestKilledDaemonIsReportedAsResourceFailure(t *testing.T) {
 // target. systemd stops the worker together with the resource's unit, but the worker needs 6 s to release the
 // floating IP address.
 func TestStopWaitsForWorkersOfSystemdTarget(t *testing.T) {
+	t.Parallel()
 	worker := addressUnit("oneshot", "/bin/sh -c 'sleep 6; "+deleteAddressCommand+"'")
 	for _, tc := range []struct{ name, target, worker string }{
 		{"part", "PartOf=vip.service", "PartOf=workers.target"},
@@ -149,6 +154,7 @@ var lateUnitRuns = []string{"early", "late", "late", "late", "late"}
 // This test checks that a mount resource stops without fencing at poweroff, even if a second resource has a unit
 // with After=multi-user.target. That setting orders the unit after the cluster's own units.
 func TestMountStopsAtPoweroffDespiteUnitOrderedAfterMultiUserTarget(t *testing.T) {
+	t.Parallel()
 	for _, unit := range lateUnitRuns {
 		t.Run(unit, func(t *testing.T) {
 			files := maps.Clone(orderedStopUnits)
@@ -164,6 +170,7 @@ func TestMountStopsAtPoweroffDespiteUnitOrderedAfterMultiUserTarget(t *testing.T
 // This test checks that resources stop in the configured order at poweroff, even if an unrelated resource has a
 // unit with After=multi-user.target. That setting orders the unit after the cluster's own units.
 func TestResourcesStopInOrderDespiteUnitOrderedAfterMultiUserTarget(t *testing.T) {
+	t.Parallel()
 	for _, unit := range lateUnitRuns {
 		t.Run(unit, func(t *testing.T) {
 			c := clusterWithUnits(t, orderedStopUnits)
@@ -181,6 +188,7 @@ func TestResourcesStopInOrderDespiteUnitOrderedAfterMultiUserTarget(t *testing.T
 // while the stack was starting. systemd restarts that daemon, and the node then joins the cluster and runs
 // resources as usual.
 func TestUnitsStopInOrderDespiteEarlierDaemonFailure(t *testing.T) {
+	t.Parallel()
 	const failOnce = "mkdir -p /run/systemd/system/quorate-pengined.service.d; " +
 		"printf '[Service]\\nExecStartPre=+/bin/sh -c \"! mkdir /run/failed-once\"\\n' " +
 		">/run/systemd/system/quorate-pengined.service.d/fault.conf; systemctl daemon-reload"
@@ -201,6 +209,7 @@ func TestUnitsStopInOrderDespiteEarlierDaemonFailure(t *testing.T) {
 // the stack while the resource's unit is waiting 4 s for a prerequisite. If systemd delayed the unit's start until
 // the stack had stopped, the start would time out.
 func TestResourceCanFinishStartingDuringStackShutdown(t *testing.T) {
+	t.Parallel()
 	for name, pause := range map[string]string{"after the start": "6", "during the start": "0"} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -220,6 +229,7 @@ func TestResourceCanFinishStartingDuringStackShutdown(t *testing.T) {
 // This test checks that a healthy service does not fail when systemd re-executes itself, as systemd does after a
 // package upgrade.
 func TestServiceStaysHealthyWhenSystemdReexecutes(t *testing.T) {
+	t.Parallel()
 	for _, class := range []string{"systemd", "service"} {
 		t.Run(class, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{"/etc/init.d/db": redirectingScript, "db.service": idleService})
@@ -244,6 +254,7 @@ func TestServiceStaysHealthyWhenSystemdReexecutes(t *testing.T) {
 // cluster's file. In the second case, the unit was already running when the cluster probed it, so the cluster
 // never wrote its file.
 func TestCrashLoopIsNoticed(t *testing.T) {
+	t.Parallel()
 	const (
 		daemon  = "[Service]\nExecStart=/bin/sh -c 'sleep 1; while [ ! -e /run/broken ]; do sleep 0.1; done; exit 1'\n"
 		restart = "[Service]\nRestart=always\nRestartSec=3\n"

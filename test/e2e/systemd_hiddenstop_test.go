@@ -22,6 +22,7 @@ func (c *cluster) checkAddressMovesToNode2() {
 // the service with PartOf=. This must hold even if systemd can no longer load the service's
 // unit file. The worker holds the floating IP address.
 func TestWorkerStopsDespiteUnloadableServiceUnit(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, command string }{
 		{"control with only a crash", crashApp},
 		{"control with only an invalid file", invalidateApp + standbyOfNode1},
@@ -48,6 +49,7 @@ func TestWorkerStopsDespiteUnloadableServiceUnit(t *testing.T) {
 // This test checks that a probe does not report a oneshot service as stopped after its stop command has failed
 // during maintenance. The administrator gets no hint of the failure, because "systemctl stop" exits with 0.
 func TestProbeNoticesFailedStopCommandDuringMaintenance(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		name, stop string
 		refresh    bool
@@ -78,6 +80,7 @@ func TestProbeNoticesFailedStopCommandDuringMaintenance(t *testing.T) {
 // oneshot service crashes, so systemd stops the service. In the second case, the administrator cleans up the failed
 // monitor while the resource is unmanaged.
 func TestCleanupDoesNotHideFailedStopCommand(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		name    string
 		cleanup bool

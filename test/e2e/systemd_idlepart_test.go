@@ -30,6 +30,7 @@ func unitsWithIdlePart(pidFile string) map[string]string {
 // the target but has never started. That unit and the daemon have the same PID file. In the control case, the two PID
 // files differ.
 func TestSharedPIDFileDoesNotGetAnotherDaemonKilled(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, pidFile string }{{"control", "/run/spare.pid"}, {"same file", "/run/other.pid"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, unitsWithIdlePart(tc.pidFile))
@@ -50,6 +51,7 @@ func TestSharedPIDFileDoesNotGetAnotherDaemonKilled(t *testing.T) {
 // resources. The file belongs to a unit that is tied to a systemd target but has never
 // started. A named pipe simulates the hang. The control case has no pipe.
 func TestPIDFileOnHungFileSystemDoesNotBlockOtherResources(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, fault string }{{"control", "true"}, {"blocked", "mkfifo /run/spare.pid"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, unitsWithIdlePart("/run/spare.pid"))

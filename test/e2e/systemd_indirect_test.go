@@ -16,6 +16,7 @@ import (
 // running. The daemon runs in a separate unit that is tied to the umbrella unit. It needs nine seconds to release the
 // floating IP address, but systemd reports the stop as done before the address is released.
 func TestStopWaitsForSlowDaemonOfUmbrellaUnit(t *testing.T) {
+	t.Parallel()
 	const (
 		scope  = "systemd-run --scope --quiet"
 		noKill = "SendSIGKILL=no\nTimeoutStopSec=1\n"
@@ -48,6 +49,7 @@ func TestStopWaitsForSlowDaemonOfUmbrellaUnit(t *testing.T) {
 // This test checks that a monitor reports a failure when the only daemon of a systemd target is killed. In each
 // test case, the daemon is tied to the target only indirectly.
 func TestMonitorDetectsCrashOfDaemonTiedIndirectlyToSystemdTarget(t *testing.T) {
+	t.Parallel()
 	const daemon = "[Service]\nExecStart=/bin/sh -c 'echo $$$$ >/run/db.pid; exec sleep infinity'\n"
 	nested := func(tie string) map[string]string {
 		return map[string]string{
@@ -93,6 +95,7 @@ func TestMonitorDetectsCrashOfDaemonTiedIndirectlyToSystemdTarget(t *testing.T) 
 // successfully. The service starts the helper unit, and the helper unit depends on the service through Requires=.
 // The service does its work in its own start command, so its health does not depend on the helper unit.
 func TestOneshotServiceStaysHealthyAfterHelperExits(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, tie string }{{"control", ""}, {"Requires", "Requires=app.service\n"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{

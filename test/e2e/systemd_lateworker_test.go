@@ -10,6 +10,7 @@ import "testing"
 // The worker holds the floating IP address. The service crashes before its next monitor, and systemd stops the worker
 // because of BindsTo=.
 func TestFailedStopOfWorkerStartedByATimerIsNoticed(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, wants, stop string }{
 		{"control with a working command", "worker.timer", deleteAddressCommand},
 		{"control with an immediate start", "worker.service", "/bin/false"},
@@ -37,6 +38,7 @@ func TestFailedStopOfWorkerStartedByATimerIsNoticed(t *testing.T) {
 // systemd has not loaded the worker when the service's start begins. In one control case, the service also lists the
 // worker in After=, which makes systemd load it.
 func TestStopFailureOfScriptStartedWorkerIsDetected(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, order, stop string }{
 		{"control with a working command", "", deleteAddressCommand},
 		{"control with a loaded worker", "After=worker.service\n", "/bin/false"},

@@ -13,6 +13,7 @@ import (
 // before the resource starts on node2. On a real machine, "su -" moves a daemon into a session scope. The test
 // nodes have no logind, so the script creates a scope with systemd-run instead.
 func TestFailedStartLeavesNoDaemonInAnotherScope(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, class, launcher string }{
 		{"systemd", "systemd", "systemd-run --scope --quiet"},
 		{"control", "systemd", ""},
@@ -41,6 +42,7 @@ esac
 // This test checks that the cluster restarts a daemon that has exited if its unit has RemainAfterExit=yes and
 // PIDFile=. That must work even though the unit has Type=simple rather than Type=forking.
 func TestExitOfSimpleDaemonWithPIDFileIsNoticed(t *testing.T) {
+	t.Parallel()
 	c := clusterWithUnits(t, map[string]string{
 		"/usr/local/bin/plain": "#!/bin/sh\necho >>/run/plain.starts; echo $$ >/run/plain.pid; trap 'exit 0' TERM\n" +
 			"rm -f /run/plain.fifo; mkfifo /run/plain.fifo; read x <>/run/plain.fifo\n",
@@ -54,6 +56,7 @@ func TestExitOfSimpleDaemonWithPIDFileIsNoticed(t *testing.T) {
 // the script's stop action does not end. The service then starts on node2, and must keep running there when the
 // failure is cleaned up.
 func TestCleanupOfFailedStartDoesNotRestartService(t *testing.T) {
+	t.Parallel()
 	c := clusterWithUnits(t, map[string]string{"/etc/init.d/db": debianScript(`case $1 in
 start) echo >>/run/db.starts; setsid sleep 4343 </dev/null >/dev/null 2>&1 &
 	[ ! -e /run/db.bad ] ;;

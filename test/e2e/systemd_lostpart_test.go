@@ -17,6 +17,7 @@ const (
 // worker's unit file has been removed or masked. That file contained the PartOf= line that
 // tied the worker to the service.
 func TestWorkerStopsDespiteItsRemovedUnitFile(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, command string }{
 		{"control", ""},
 		{"removed", "rm " + workerFile + "; "},
@@ -37,6 +38,7 @@ func TestWorkerStopsDespiteItsRemovedUnitFile(t *testing.T) {
 // The worker is tied to the service with PartOf=. The worker takes two seconds to stop. It has RefuseManualStop=yes, so
 // it cannot be stopped directly.
 func TestMaskedUnitWaitsForItsWorkerToStop(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, setting, command string }{
 		{"control with an intact file", "RefuseManualStop=yes\n", ""},
 		{"control with an ordinary part", "", maskApp},
@@ -58,6 +60,7 @@ func TestMaskedUnitWaitsForItsWorkerToStop(t *testing.T) {
 // An idle timer is still active there, and is tied to the unit with PartOf=. A refresh must not restart the resource on
 // node2.
 func TestIdleSystemdTimerOnAnotherNodeDoesNotRestartResource(t *testing.T) {
+	t.Parallel()
 	const move = "crm -w resource move r0 node2; "
 	for _, tc := range []struct{ name, command string }{
 		{"control", move + "systemctl reset-failed app"},
@@ -91,6 +94,7 @@ func TestIdleSystemdTimerOnAnotherNodeDoesNotRestartResource(t *testing.T) {
 // file has been removed. That file listed the worker in PropagatesStopTo=. In one case, the worker first starts after
 // the removal. In the other case, a path unit starts the worker again whenever the worker has stopped.
 func TestOnDemandWorkerStopsDespiteRemovedServiceFile(t *testing.T) {
+	t.Parallel()
 	const demand = "touch /run/demand; until systemctl -q is-active worker; do sleep 0.1; done; "
 	const probe = "crm -w resource refresh r0; "
 	for _, tc := range []struct{ name, command string }{

@@ -10,6 +10,7 @@ import "testing"
 // sockets only after the cluster has stopped, so the resource's stop must not wait for that
 // socket.
 func TestMaskedUnitWithSocketStopsCleanlyAtPoweroff(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, change, command string }{
 		{"control with an intact file", "true", "systemctl poweroff"},
 		{"control with standby", maskApp, "crm_standby -N node1 -v on"},
@@ -33,6 +34,7 @@ func TestMaskedUnitWithSocketStopsCleanlyAtPoweroff(t *testing.T) {
 // service. systemd still reports the mount unit as loaded, because it finds the mount in the
 // kernel's mount table.
 func TestMountStopsDespiteItsRemovedUnitFile(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, command string }{
 		{"control", ""},
 		{"removed", "rm /etc/systemd/system/srv-data.mount; "},
@@ -52,6 +54,7 @@ func TestMountStopsDespiteItsRemovedUnitFile(t *testing.T) {
 // through a systemd target. The worker has PartOf= on the target, and the target has PartOf=
 // on the service. The test removes or masks the target's unit file before the service stops.
 func TestWorkerStopsWithServiceAfterIntermediateTargetIsRemoved(t *testing.T) {
+	t.Parallel()
 	const targetFile = "/etc/systemd/system/workers.target"
 	for _, tc := range []struct{ name, command string }{
 		{"control", ""},
@@ -74,6 +77,7 @@ func TestWorkerStopsWithServiceAfterIntermediateTargetIsRemoved(t *testing.T) {
 // separate resource. The service's unit file used to list the worker in PropagatesStopTo=, but
 // that file has been removed.
 func TestWorkerConvertedToResourceOutlivesItsService(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, command string }{
 		{"control", "sed -i /PropagatesStopTo/d " + appFile + "; systemctl daemon-reload"},
 		{"removed", removeApp},
@@ -100,6 +104,7 @@ func TestWorkerConvertedToResourceOutlivesItsService(t *testing.T) {
 // running worker unit has been removed. That file tied the worker to a resource's unit with
 // PartOf=.
 func TestRemovedWorkerUnitFileCausesNoFencing(t *testing.T) {
+	t.Parallel()
 	for _, command := range []string{"poweroff", "stop pacemaker"} {
 		t.Run(command, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -117,6 +122,7 @@ func TestRemovedWorkerUnitFileCausesNoFencing(t *testing.T) {
 // must hold even after the mount's unit file has been removed. Both the mount and the worker are tied to the resource's
 // unit with PartOf=.
 func TestWorkerStopsBeforeUnmountEvenIfMountUnitFileIsRemoved(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, command string }{
 		{"control", ""},
 		{"removed", "rm /etc/systemd/system/srv-data.mount; "},
@@ -137,6 +143,7 @@ func TestWorkerStopsBeforeUnmountEvenIfMountUnitFileIsRemoved(t *testing.T) {
 // The job is a oneshot unit, and is the only unit that is tied to the service with PartOf=. systemd first loaded and
 // started the job after the last monitor, so no monitor has seen the job.
 func TestProbeFindsRecentlyStartedJob(t *testing.T) {
+	t.Parallel()
 	const begin = "systemctl start --no-block job@1; "
 	for _, tc := range []struct{ name, command string }{
 		{"control", begin + "crm -w resource refresh r0; "},
@@ -157,6 +164,7 @@ func TestProbeFindsRecentlyStartedJob(t *testing.T) {
 // This test checks the procedure in agents.md for removing the PartOf= dependency between a
 // mount and a service. Afterward, the mount must remain when the service stops.
 func TestMountCanBeDetachedFromItsService(t *testing.T) {
+	t.Parallel()
 	const mountFile = "/etc/systemd/system/srv-data.mount"
 	c := startAppOnNode1(t, "2s", map[string]string{
 		"app.service":    "[Unit]\nWants=srv-data.mount\nAfter=srv-data.mount\n" + idleService,
@@ -174,6 +182,7 @@ func TestMountCanBeDetachedFromItsService(t *testing.T) {
 // become a Filesystem resource. The file system used to be a mount unit that was tied to the
 // service with PartOf=, but that unit's file has been removed.
 func TestMountConvertedToResourceOutlivesItsService(t *testing.T) {
+	t.Parallel()
 	const mountFile = "/etc/systemd/system/srv-data.mount"
 	for _, tc := range []struct {
 		name   string

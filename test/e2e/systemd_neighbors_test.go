@@ -12,6 +12,7 @@ import (
 // stop. The mount is tied to the service with PartOf=, but is also a separate resource. In the
 // control case, the mount starts after the stop has finished.
 func TestConcurrentMountDoesNotFailServiceStop(t *testing.T) {
+	t.Parallel()
 	const (
 		stopApp    = "primitive r0 systemd:app op monitor interval=2s meta target-role=Stopped\n"
 		startGroup = "group g prepare data meta target-role=Started\n"
@@ -50,6 +51,7 @@ func TestConcurrentMountDoesNotFailServiceStop(t *testing.T) {
 // stopped its only worker unit by hand. The worker is tied to the target with PartOf=, but is
 // also a separate resource, which is in maintenance.
 func TestSystemdTargetStaysHealthyIfUnmanagedWorkerIsStopped(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, command string }{
 		{"refresh", "crm_resource --refresh -r worker"},
 		{"control", "true"},

@@ -14,6 +14,7 @@ import (
 // A oneshot service must not move to another node if its ExecStop= command fails, even though systemd reports the
 // stop job as done. The service has no process that systemd could kill, so only that command can stop it.
 func TestOneshotUnitDoesNotMoveAfterFailedStopCommand(t *testing.T) {
+	t.Parallel()
 	units := []struct {
 		name, stop string
 		moves      bool

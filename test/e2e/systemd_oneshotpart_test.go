@@ -11,6 +11,7 @@ const partOfApp = "[Unit]\nPartOf=app.service\n"
 // fail too. The tied unit holds the floating IP address. The node must be fenced if that address might still be
 // configured, and must not be fenced otherwise.
 func TestStopFailsIfOneshotWorkerMightStillBeActive(t *testing.T) {
+	t.Parallel()
 	const (
 		worker   = "[Unit]\nBindsTo=app.service\nAfter=app.service\n"
 		reload   = "; systemctl daemon-reload; "
@@ -49,6 +50,7 @@ func TestStopFailsIfOneshotWorkerMightStillBeActive(t *testing.T) {
 // resource's unit with PartOf=. The command fails when an administrator stops the resource's unit by hand in
 // maintenance mode.
 func TestProbeNoticesFailedStopCommandOfWorker(t *testing.T) {
+	t.Parallel()
 	c := startAppOnNode1(t, "2s", map[string]string{
 		"app.service":    "[Unit]\nWants=worker.service\n" + idleService,
 		"worker.service": "[Unit]\nPartOf=app.service\nAfter=app.service\n" + addressUnit("oneshot", "/bin/false"),
@@ -62,6 +64,7 @@ func TestProbeNoticesFailedStopCommandOfWorker(t *testing.T) {
 // resource's own start has failed. The worker is tied to the resource's unit with PartOf=. It
 // has started successfully, and holds the floating IP address.
 func TestFailedStopOfWorkerIsNoticedAfterFailedStart(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, stop string }{
 		{"control", deleteAddressCommand},
 		{"failing", "/bin/false"},
@@ -82,6 +85,7 @@ func TestFailedStopOfWorkerIsNoticedAfterFailedStart(t *testing.T) {
 // worker running. The worker starts after the resource's daemon, and its start takes three seconds. The daemon then
 // crashes before the next monitor, which makes systemd stop the worker.
 func TestStopFailureOfUnmonitoredWorkerIsDetected(t *testing.T) {
+	t.Parallel()
 	const await = "until systemctl -q is-active worker; do sleep 0.2; done; "
 	for _, tc := range []struct{ name, command string }{
 		{"control", await + "crm -w resource refresh r0; " + crashApp},
@@ -105,6 +109,7 @@ func TestStopFailureOfUnmonitoredWorkerIsDetected(t *testing.T) {
 // kill a leftover process during that stop, and therefore marks the worker as failed. Several
 // monitors run before the re-execution. The resource must then move without fencing.
 func TestSystemdReexecDoesNotMakeAStoppedWorkerCountAsFailed(t *testing.T) {
+	t.Parallel()
 	const leftover = "ExecStart=/bin/sh -c 'trap \"\" TERM; sleep 1000 &'\nTimeoutStopSec=2\n"
 	for _, tc := range []struct{ name, command string }{
 		{"control", ""},

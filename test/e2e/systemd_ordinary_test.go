@@ -17,6 +17,7 @@ func daemonScript(stop string) string {
 // Common systemd units and init scripts, including sloppy ones, must move to another node without causing fencing.
 // Each service in this test really does stop.
 func TestOrdinaryUnitsMoveWithoutFencing(t *testing.T) {
+	t.Parallel()
 	files := map[string]string{
 		"/etc/init.d/sloppy":  daemonScript("kill $(cat $pid); exit 0"),
 		"/etc/init.d/late":    redirectingScript,
@@ -50,6 +51,7 @@ func TestOrdinaryUnitsMoveWithoutFencing(t *testing.T) {
 
 // If an init script fails to stop its daemon, the node must be fenced, because systemd does not kill that daemon.
 func TestNodeIsFencedIfScriptFailsToStopDaemon(t *testing.T) {
+	t.Parallel()
 	if !moveAddressUnit(t, map[string]string{"/etc/init.d/vip": daemonScript("exit 1")}, "true") {
 		t.Error("the service moved while its daemon was running")
 	}

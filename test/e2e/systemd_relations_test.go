@@ -13,6 +13,7 @@ import (
 // lock manager, the database's unit has Requires=corosync.service. The order must hold whether the administrator
 // stops pacemaker.service, corosync.service or quorate.target.
 func TestUnitThatRequiresCorosyncStopsInOrder(t *testing.T) {
+	t.Parallel()
 	for _, unit := range []string{"pacemaker", "corosync", "quorate.target"} {
 		t.Run(unit, func(t *testing.T) {
 			files := maps.Clone(orderedStopUnits)
@@ -28,6 +29,7 @@ func TestUnitThatRequiresCorosyncStopsInOrder(t *testing.T) {
 // This test checks that the status shows a failure when the only daemon of an umbrella unit exits and is not
 // restarted at once.
 func TestUmbrellaUnitFailsWhenDaemonExits(t *testing.T) {
+	t.Parallel()
 	const (
 		part   = "[Unit]\nPartOf=suite.service\nBefore=suite.service\n"
 		daemon = "[Service]\nExecStart=/bin/sh -c 'while [ ! -e /run/broken ]; do sleep 0.1; done; exit 1'\n"
@@ -56,6 +58,7 @@ func TestUmbrellaUnitFailsWhenDaemonExits(t *testing.T) {
 // This test checks that the start of an umbrella unit succeeds if its daemon is healthy, even though an optional
 // helper unit fails or runs for a long time.
 func TestUmbrellaUnitStartsDespiteFailedOptionalHelper(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, tie, helper string }{
 		{"control", "PartOf", "/bin/false"},
 		{"bound daemon", "BindsTo", "/bin/false"},
@@ -81,6 +84,7 @@ func TestUmbrellaUnitStartsDespiteFailedOptionalHelper(t *testing.T) {
 // restarted. That order is enforced by hold units (see agents/systemd), which systemd restarts together with the
 // stack. The hold units must not block the restart either.
 func TestUnitsStopInOrderAfterStackRestart(t *testing.T) {
+	t.Parallel()
 	for _, maintenance := range []string{"off", "on"} {
 		t.Run("maintenance "+maintenance, func(t *testing.T) {
 			c := clusterWithUnits(t, orderedStopUnits)
@@ -104,6 +108,7 @@ func TestUnitsStopInOrderAfterStackRestart(t *testing.T) {
 // executor stops db.service. However, the running unit report.service lists db.service in Wants=, so a restart of
 // report.service would start db.service too.
 func TestStopWarnsIfAnotherUnitCanRestartResource(t *testing.T) {
+	t.Parallel()
 	c := clusterWithUnits(t, map[string]string{
 		"db.service":     idleService,
 		"report.service": "[Unit]\nWants=db.service\n" + idleService,

@@ -28,6 +28,7 @@ func (c *cluster) awaitFailCount(n *lab.Node) {
 // prerequisite of the daemon stays active. A service outside the cluster also needs that prerequisite, so the
 // prerequisite does not stop with the target.
 func TestSharedPrerequisiteDoesNotHideDeadDaemon(t *testing.T) {
+	t.Parallel()
 	const unneeded = "[Unit]\nStopWhenUnneeded=yes\n"
 	for _, tc := range []struct{ name, unit, text string }{
 		{"control", "tunnel.service", idleService},
@@ -56,6 +57,7 @@ func TestSharedPrerequisiteDoesNotHideDeadDaemon(t *testing.T) {
 // This test checks that the start of a systemd target fails if its only daemon cannot start. On node1, a prerequisite
 // of the daemon fails.
 func TestSystemdTargetFailsIfDaemonCannotStart(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, tie string }{{"control", "PartOf"}, {"BindsTo", "BindsTo"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -79,6 +81,7 @@ var slowAddressDaemon = "#!/bin/sh\ntrap \"trap '' TERM; sleep 9; " + deleteAddr
 // This test checks that the stop of an umbrella unit does not succeed while its daemon is still running. The
 // daemon takes longer to exit than systemd's stop timeout, and SendSIGKILL=no keeps systemd from killing it.
 func TestStopWaitsForDaemonThatSystemdCannotKill(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, tie string }{{"control", "BindsTo=vip.service"}, {"StopWhenUnneeded", "StopWhenUnneeded=yes"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			moveAddressUnit(t, map[string]string{
@@ -94,6 +97,7 @@ func TestStopWaitsForDaemonThatSystemdCannotKill(t *testing.T) {
 // separate systemd scope restarts the daemon after a crash, as mysqld_safe does under "su -". The PID file then names
 // the new process. Monitors accept that process as the service's daemon, so the stop must wait for that process too.
 func TestStopWaitsForReplacedMainProcess(t *testing.T) {
+	t.Parallel()
 	const crash = "old=$(cat /run/vipd.pid); kill -9 $old; while [ \"$(cat /run/vipd.pid)\" = $old ]; do sleep 0.1; done"
 	for _, tc := range []struct{ name, command string }{{"control", "true"}, {"replaced", crash}} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -111,6 +115,7 @@ func TestStopWaitsForReplacedMainProcess(t *testing.T) {
 // This test checks that a group moves without fencing when its node is powered off. The group consists of a mount,
 // a unit with the same dependencies as Debian's NFS server, and Debian's real nginx unit.
 func TestNFSStyleUnitsMoveAtPoweroff(t *testing.T) {
+	t.Parallel()
 	const daemon = "[Service]\nType=forking\nExecStart=/bin/sh -c 'sleep infinity &'\n"
 	c := clusterWithUnits(t, map[string]string{
 		"srv-data.mount": "[Mount]\nWhat=tmpfs\nWhere=/srv/data\nType=tmpfs\n",
@@ -132,6 +137,7 @@ func TestNFSStyleUnitsMoveAtPoweroff(t *testing.T) {
 // daemon's unit starts a metrics exporter, which has Requires= on the daemon. The exporter must not make the
 // target appear healthy.
 func TestMetricsExporterDoesNotHideDeadDaemon(t *testing.T) {
+	t.Parallel()
 	c := clusterWithUnits(t, map[string]string{
 		"app.target":       "[Unit]\nWants=db.service\n",
 		"db.service":       "[Unit]\nPartOf=app.target\nWants=exporter.service\n" + idleService,
@@ -149,6 +155,7 @@ func TestMetricsExporterDoesNotHideDeadDaemon(t *testing.T) {
 // starts the helper unit, and the helper unit depends on the service through Requires=. The service does its work
 // in its own start command, so the helper unit must not make the start time out.
 func TestLongJobDoesNotFailStartOfOneshotService(t *testing.T) {
+	t.Parallel()
 	c := clusterWithUnits(t, map[string]string{
 		"app.service":  "[Unit]\nWants=warm.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/touch /run/app\n",
 		"warm.service": "[Unit]\nAfter=app.service\nRequires=app.service\n[Service]\nType=oneshot\nExecStart=/bin/sleep 60\n",

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -16,20 +15,13 @@ import (
 
 const idleService = "[Service]\nExecStart=/bin/sleep infinity\n"
 
-// quickUnitTests lists the systemd test cases that "make test" runs. The other cases run only in the full tier.
-var quickUnitTests = []string{
-	"TestShutdownWithHealthyUnitsCausesNoFencing/socket_at_poweroff",
-	"TestMachineShutdownStopsUnitsInOrder/service_class",
-	"TestStopFailureWithoutMainProcessDoesNotDuplicateService/generated",
-}
+// forceDelete deletes the resource whose name follows it, even if that resource is active in maintenance mode.
+const forceDelete = "crm_attribute -n waived-rules -v active-resource; crm -F configure delete "
 
 // clusterWithUnits starts two nodes with fencing and installs the given files on them. A file with an absolute path
-// is installed as an executable, and any other file as a systemd unit. The test is skipped unless it is listed in
-// quickUnitTests or the full tier is selected.
+// is installed as an executable, and any other file as a systemd unit.
 func clusterWithUnits(t *testing.T, files map[string]string) *cluster {
 	t.Helper()
-	if !slices.Contains(quickUnitTests, t.Name()) {
-	}
 	c := newCluster(t, 2, "two_node: 1")
 	for name, text := range files {
 		for _, n := range c.members() {
@@ -70,6 +62,7 @@ func (c *cluster) awaitResourceOn(id string, n *lab.Node) {
 // cluster daemons to exit, for example because of an ordering through sockets.target or local-fs.target. The
 // cluster daemons in turn wait for that resource to stop.
 func TestShutdownWithHealthyUnitsCausesNoFencing(t *testing.T) {
+	t.Parallel()
 	files := map[string]string{
 		"app.service":    idleService,
 		"db.service":     idleService,
@@ -102,6 +95,7 @@ func TestShutdownWithHealthyUnitsCausesNoFencing(t *testing.T) {
 // This test checks that a database keeps running until the application that depends on it has stopped, even while
 // systemd is stopping all units for a shutdown.
 func TestMachineShutdownStopsUnitsInOrder(t *testing.T) {
+	t.Parallel()
 	const server = idleService + "ExecStop=/bin/sh -c 'echo db >>/run/lab/events'\n"
 	files := map[string]string{
 		"app.service":      idleService + "ExecStop=/bin/sh -c 'sleep 3; echo app >>/run/lab/events'\n",

@@ -39,6 +39,7 @@ func moveAddressUnit(t *testing.T, files map[string]string, command string) (fen
 // during a move. If a unit has been masked or its file has been removed, systemd marks the unit as inactive
 // without running that command.
 func TestSkippedStopCommandDoesNotDuplicateService(t *testing.T) {
+	t.Parallel()
 	unit := addressUnit("oneshot", deleteAddressCommand)
 	for name, command := range map[string]string{
 		"untouched": "true",
@@ -54,6 +55,7 @@ func TestSkippedStopCommandDoesNotDuplicateService(t *testing.T) {
 // If a service has no main process and its stop command fails, the service must not become active on two nodes. This
 // covers services of any type with RemainAfterExit=yes, and the units that systemd generates for init scripts.
 func TestStopFailureWithoutMainProcessDoesNotDuplicateService(t *testing.T) {
+	t.Parallel()
 	for _, typ := range []string{"oneshot", "simple", "forking"} {
 		t.Run(typ, func(t *testing.T) {
 			moveAddressUnit(t, map[string]string{"vip.service": addressUnit(typ, "/bin/false")}, "true")
@@ -67,6 +69,7 @@ func TestStopFailureWithoutMainProcessDoesNotDuplicateService(t *testing.T) {
 // When a unit stops, systemd also stops the units that depend on it through PartOf=, BindsTo= or Requires=. The
 // cluster must wait for those units before it starts the resource on another node.
 func TestSystemdStopWaitsForBoundUnits(t *testing.T) {
+	t.Parallel()
 	for _, tie := range []string{"PartOf", "BindsTo", "Requires"} {
 		t.Run(tie, func(t *testing.T) {
 			moveAddressUnit(t, map[string]string{
@@ -82,6 +85,7 @@ func TestSystemdStopWaitsForBoundUnits(t *testing.T) {
 // another node. After a clean restart of the executor, the cluster probes the unit. The probe must not report the
 // unit as stopped.
 func TestExecutorRestartDoesNotHideFailedStopOfUnit(t *testing.T) {
+	t.Parallel()
 	for name, command := range map[string]string{
 		"no restart":    "true",
 		"crash":         "systemctl kill --kill-whom=main -s KILL quorate-lrmd",
@@ -107,6 +111,7 @@ func TestExecutorRestartDoesNotHideFailedStopOfUnit(t *testing.T) {
 // This test checks that stopping a unit while it is reloading does not cause fencing. systemd would skip ExecStop=
 // in that state, so the executor has to wait until the reload has ended.
 func TestStopOfReloadingUnitCausesNoFencing(t *testing.T) {
+	t.Parallel()
 	unit := addressUnit("oneshot", deleteAddressCommand) + "ExecReload=/bin/sleep 5\n"
 	for name, command := range map[string]string{
 		"reloaded":  "systemctl reload vip",
@@ -122,6 +127,7 @@ func TestStopOfReloadingUnitCausesNoFencing(t *testing.T) {
 
 // A oneshot service must not become active on two nodes when its stop command fails, even if systemd unloads failed units.
 func TestFailedStopOfGarbageCollectedUnitCausesFencing(t *testing.T) {
+	t.Parallel()
 	const edit = `d=/etc/systemd/system/vip.service.d; mkdir $d; printf '[Unit]\nCollectMode=inactive-or-failed\n' >$d/override.conf`
 	if !moveAddressUnit(t, map[string]string{"vip.service": addressUnit("oneshot", "/bin/false")}, edit+"; systemctl daemon-reload") {
 		t.Error("the node whose stop had failed was not fenced")

@@ -15,6 +15,7 @@ import (
 // upgrade. The re-execution closes all client connections. The test includes a mount unit, whose name contains an
 // escaped path.
 func TestSystemdUnitsSurviveDaemonReexec(t *testing.T) {
+	t.Parallel()
 	const services, mount = 12, `srv-my\x2ddata.mount`
 	c := newCluster(t, 1)
 	n := c.Node(1)

@@ -12,6 +12,7 @@ import (
 // cluster must report a failure if the worker cannot start. That must hold even if the cause is a failed dependency or
 // assertion. In those cases, systemd does not mark the worker as failed.
 func TestUmbrellaUnitFailsIfDaemonCannotStart(t *testing.T) {
+	t.Parallel()
 	for name, obstacle := range map[string]string{
 		"failed command":    "[Service]\nExecStartPre=/bin/false\n",
 		"failed dependency": "RequiresMountsFor=/srv/data\n",
@@ -40,6 +41,7 @@ func TestUmbrellaUnitFailsIfDaemonCannotStart(t *testing.T) {
 // running. The prerequisite does not do the umbrella unit's work, so it must not make the
 // resource appear healthy.
 func TestDeadDaemonIsNoticedEvenIfItsPrerequisiteStillRuns(t *testing.T) {
+	t.Parallel()
 	for name, relation := range map[string]string{
 		"control":      "After=logger.service",
 		"prerequisite": "After=logger.service\nWants=logger.service",

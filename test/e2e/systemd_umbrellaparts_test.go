@@ -19,6 +19,7 @@ func (c *cluster) startUmbrellaAndApp() string {
 // This test checks that the cluster reports a failure if an umbrella unit (see
 // umbrellaService) consists only of a mount, and that mount cannot start.
 func TestUmbrellaUnitFailsIfMountCannotStart(t *testing.T) {
+	t.Parallel()
 	const part = "[Unit]\nPartOf=suite.service\nBefore=suite.service\n"
 	for name, mount := range map[string]string{
 		"control":       part + "[Mount]\nWhat=tmpfs\nWhere=/srv/data\nType=tmpfs\nOptions=size=invalid\n",
@@ -42,6 +43,7 @@ func TestUmbrellaUnitFailsIfMountCannotStart(t *testing.T) {
 // This test checks that the start of an umbrella unit succeeds as long as none of its required units has failed. An
 // umbrella unit does nothing itself, and only starts other units.
 func TestHealthyUmbrellaUnitStarts(t *testing.T) {
+	t.Parallel()
 	const part = "[Unit]\nPartOf=suite.service\n"
 	for name, files := range map[string]map[string]string{
 		// The unit snapshot.service stays inactive, because it runs only when the timer starts backup.service.

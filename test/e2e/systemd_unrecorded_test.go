@@ -33,6 +33,7 @@ func (c *cluster) awaitSuccessOn(n *lab.Node, command string) {
 // and the file system is busy when the cluster stops the service. In the control case, the
 // resource is a systemd target instead of a service.
 func TestBusyRequiredMountPreventsServiceFromMoving(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, unit string }{{"control", "app.target"}, {"service", "app.service"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			const needsMount = "[Unit]\nRequires=srv-data.mount\nAfter=srv-data.mount\n"
@@ -57,6 +58,7 @@ func TestBusyRequiredMountPreventsServiceFromMoving(t *testing.T) {
 // with PartOf=, but is busy and cannot be unmounted. In the control case, the start fails
 // instead of timing out.
 func TestBusyMountBlocksFailoverAfterStartTimeout(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, trouble string }{{"control", "exit 1"}, {"timeout", "exec sleep 1000"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -82,6 +84,7 @@ func TestBusyMountBlocksFailoverAfterStartTimeout(t *testing.T) {
 // busy, and remains only because the other service needs it. The node must not be fenced. The control case has no
 // failed unmount.
 func TestEarlierFailedUnmountDoesNotFailALaterStop(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, earlier string }{{"control", "true"}, {"earlier failure", "! systemctl stop srv-data.mount"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -109,6 +112,7 @@ func TestEarlierFailedUnmountDoesNotFailALaterStop(t *testing.T) {
 // daemon later exits cleanly, but the worker, which is tied to the service with PartOf=, keeps running. The worker must
 // be stopped before the resource starts elsewhere. In the control case, the resource uses the service's real name.
 func TestWorkerIsNotDuplicatedAfterAliasRemoval(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, unit string }{{"control", "app"}, {"alias", "shop"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -136,6 +140,7 @@ func TestWorkerIsNotDuplicatedAfterAliasRemoval(t *testing.T) {
 // The resource is a service, whose start does not wait for the worker. In the control case,
 // the resource is a systemd target, whose start does wait.
 func TestFailedStartOfWorkerUnitLeavesNoDaemon(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, unit string }{{"control", "app.target"}, {"service", "app.service"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -164,6 +169,7 @@ func TestFailedStartOfWorkerUnitLeavesNoDaemon(t *testing.T) {
 // out. systemd supervises the database, so the cluster must leave the stop to systemd. In the
 // control case, the start of the service fails instead of timing out.
 func TestWorkerUnitIsNotSignaledDuringItsStopCommand(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, trouble string }{{"control", "exit 1"}, {"timeout", "exec sleep 1000"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{

@@ -16,6 +16,7 @@ import (
 // outside the unit's cgroup. That happens under "su -" or a container engine. The process holds the floating IP
 // address until it exits.
 func TestStopWaitsForMainProcessInAnotherScope(t *testing.T) {
+	t.Parallel()
 	const scope = "systemd-run --scope --quiet"
 	for _, tc := range []struct{ name, launcher, settings string }{
 		{"no SIGKILL control", "", "SendSIGKILL=no\nTimeoutStopSec=1\n"},
@@ -41,6 +42,7 @@ func TestStopWaitsForMainProcessInAnotherScope(t *testing.T) {
 // crashed. The crash happens in maintenance mode, and systemd leaves the worker running. Only a stop of the
 // resource would end the worker, so a probe must not report the resource as stopped.
 func TestProbeDetectsRunningWorkerOfCrashedUnit(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, class, tie string }{
 		{"control", "systemd", "PartOf"},
 		{"control without a probe", "systemd", "Requires"},
@@ -75,6 +77,7 @@ func TestProbeDetectsRunningWorkerOfCrashedUnit(t *testing.T) {
 // This test checks that a monitor reports a failure when the only daemon of a resource is killed. The daemon
 // either belongs to a unit that is tied to a systemd target, or runs under a supervisor process.
 func TestMonitorFailsWhenTheOnlyDaemonOfAResourceDies(t *testing.T) {
+	t.Parallel()
 	const daemon = "[Service]\nExecStart=/bin/sh -c 'echo $$$$ >/run/db.pid; exec sleep infinity'\n"
 	target := func(tie string) map[string]string {
 		return map[string]string{"app.target": "[Unit]\nWants=db.service\n", "db.service": "[Unit]\n" + tie + "\n" + daemon}

@@ -29,6 +29,7 @@ func (c *cluster) leaveWithoutFencing(command, resource string) {
 // After=backend.service. The proxy is still running when the cluster stops the backend. The backend needs 9 s of
 // its 15 s stop timeout, so waiting for the proxy could make the stop time out. No node may be fenced.
 func TestStopDoesNotWaitForUnitThatKeepsRunning(t *testing.T) {
+	t.Parallel()
 	files := map[string]string{
 		"/etc/init.d/proxy":   redirectingScript,
 		"/etc/init.d/backend": redirectingScript,
@@ -56,6 +57,7 @@ func TestStopDoesNotWaitForUnitThatKeepsRunning(t *testing.T) {
 // script does not redirect its actions to systemd, but was started through the unit that systemd generates for it.
 // A repeated stop succeeds, as the LSB requires, but one of two concurrent stops would fail.
 func TestInitScriptIsNotStoppedTwiceAtOnce(t *testing.T) {
+	t.Parallel()
 	const script = `#!/bin/sh
 case $1 in
 start) sleep infinity >/dev/null 2>&1 & echo $! >/run/db.pid ;;
@@ -77,6 +79,7 @@ esac
 // cluster's own units are enabled, systemd orders them before multi-user.target. The cluster's units are therefore also
 // ordered before the resource's unit.
 func TestPoweroffCleanlyStopsUnitOrderedAfterMultiUserTarget(t *testing.T) {
+	t.Parallel()
 	const enable = "systemctl enable quorate.target pacemaker"
 	for _, tc := range []struct{ name, agent, before, after string }{
 		{"script enabled first", "lsb:late", enable, "true"},
@@ -100,6 +103,7 @@ func TestPoweroffCleanlyStopsUnitOrderedAfterMultiUserTarget(t *testing.T) {
 // unit releases the floating IP address in that command, as is usual for a unit that has to clean up after a
 // partial start.
 func TestFailedExecStopPostDoesNotDuplicateService(t *testing.T) {
+	t.Parallel()
 	unit := addressUnit("oneshot", "/bin/true") + "ExecStopPost=/bin/sh -c 'sleep 1; test ! -e /run/busy && " + deleteAddressCommand + "'\n"
 	for name, command := range map[string]string{"succeeds": "true", "fails": "touch /run/busy"} {
 		t.Run(name, func(t *testing.T) { moveAddressUnit(t, map[string]string{"vip.service": unit}, command) })
@@ -110,6 +114,7 @@ func TestFailedExecStopPostDoesNotDuplicateService(t *testing.T) {
 // exporter.service, uses a cluster resource but is not a resource itself. It takes longer to stop than the resource's
 // stop timeout allows.
 func TestSlowClientUnitCausesNoFencing(t *testing.T) {
+	t.Parallel()
 	for _, tie := range []string{"Wants", "Requires"} {
 		t.Run(tie, func(t *testing.T) {
 			exporter := "[Unit]\n" + tie + "=vip.service\n" + idleService + "ExecStop=/bin/sleep 25\n"
@@ -124,6 +129,7 @@ func TestSlowClientUnitCausesNoFencing(t *testing.T) {
 // is tied to the script's unit with PartOf=, and holds the floating IP address. In the slow cases, the worker
 // needs longer than the stop timeout to release the address. The address must never be active on two nodes.
 func TestStopOfInitScriptWaitsForWorkerAtPoweroff(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		name         string
 		part, others int // stop times in seconds
@@ -154,6 +160,7 @@ func TestStopOfInitScriptWaitsForWorkerAtPoweroff(t *testing.T) {
 // This test checks that a node is not fenced if a stop command fails only because the service's daemon has already
 // exited.
 func TestDeadDaemonCausesNoFencing(t *testing.T) {
+	t.Parallel()
 	const stop = "ExecStop=/bin/kill $MAINPID\n"
 	remaining := idleService + "RemainAfterExit=yes\n" + stop
 	t.Run("script", func(t *testing.T) {

@@ -8,6 +8,7 @@ import "testing"
 // This test checks that a unit's stop command runs even if the cluster stops the unit during a reload. Only that
 // command releases the floating IP address. The reload takes 6 s, and the stop timeout is 15 s.
 func TestStopCommandRunsAfterShortReload(t *testing.T) {
+	t.Parallel()
 	unit := idleService + "ExecStartPre=" + addAddressCommand + "\nExecStop=" + deleteAddressCommand + "\nExecReload=/bin/sleep 6\n"
 	for name, command := range map[string]string{"idle": "true", "reloading": "systemctl reload --no-block vip"} {
 		t.Run(name, func(t *testing.T) { moveAddressUnit(t, map[string]string{"vip.service": unit}, command) })
@@ -18,6 +19,7 @@ func TestStopCommandRunsAfterShortReload(t *testing.T) {
 // That must hold whether the resource starts the worker directly, through a systemd target or with a systemctl
 // command.
 func TestStopWaitsForIndirectlyStartedWorker(t *testing.T) {
+	t.Parallel()
 	const service = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart="
 	for name, unit := range map[string]string{
 		"directly": "[Unit]\nWants=worker.service\n" + service + "/bin/true\n",
@@ -38,6 +40,7 @@ func TestStopWaitsForIndirectlyStartedWorker(t *testing.T) {
 // cluster. The script was started through the unit that systemd generates for it. Each run of the stop action
 // takes 9 s, so two consecutive runs would exceed the stop timeout of 15 s.
 func TestSlowInitScriptStopsWithinTimeout(t *testing.T) {
+	t.Parallel()
 	const script = `#!/bin/sh
 case $1 in
 start) touch /run/db.up ;;

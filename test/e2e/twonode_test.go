@@ -14,6 +14,7 @@ import (
 
 // This test checks that, with "two_node: 1", the surviving node keeps quorum and takes over the resources.
 func TestSurvivorKeepsQuorumInTwoNodeMode(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 2, "two_node: 1")
 	active := c.startWeb(noFencing)
 	if out := c.run(active, "corosync-quorumtool", "-s"); !strings.Contains(out, "2Node") || !strings.Contains(out, "WaitForAll") {
@@ -39,6 +40,7 @@ func TestSurvivorKeepsQuorumInTwoNodeMode(t *testing.T) {
 // This test checks that the survivor of a two-node cluster loses quorum if the option two_node is not set. After
 // no-quorum-policy=ignore is set, the survivor must run the web group despite the lack of quorum.
 func TestSurvivorRunsResourcesWhenQuorumIsIgnored(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 2)
 	active := c.startWeb(noFencing)
 	left := c.otherNode(active)

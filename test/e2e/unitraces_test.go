@@ -10,6 +10,7 @@ import (
 
 // This test checks that a machine finishes booting and joins if a drop-in delays pacemaker.service until the end of the boot.
 func TestBootWithPacemakerOrderedAfterMultiUserTarget(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	n := c.Node(1)
 	c.writeUnits(n, map[string]string{"pacemaker.service.d/late.conf": "[Unit]\nAfter=multi-user.target\n"})
@@ -21,6 +22,7 @@ func TestBootWithPacemakerOrderedAfterMultiUserTarget(t *testing.T) {
 
 // This test checks that a start succeeds while the daemons are still stopping because the previous start was refused.
 func TestStartSoonAfterRefusedStart(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	n := c.Node(1)
 	c.writeUnits(n, map[string]string{
@@ -39,6 +41,7 @@ func TestStartSoonAfterRefusedStart(t *testing.T) {
 
 // This test checks that the last command wins if it arrives while quorate-state@.service looks at the daemons.
 func TestStateUpdateDoesNotUndoCommands(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, first, last, states string }{
 		{"stop after start", "start pacemaker", "stop pacemaker", "active inactive\n"},
 		{"start after exit", "stop quorate-crmd", "start pacemaker", "active active\n"},

@@ -60,6 +60,7 @@ func TestPacemakerAndCorosyncUnitsControlDaemons(t *testing.T) {
 // This test checks that no systemd unit ends up in the failed state if the cluster stack is stopped while one of
 // its daemons is still starting.
 func TestUnitsDoNotFailWhenStoppedDuringStartup(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	n := c.members()[0]
 	for _, tc := range []struct{ daemon, start, stop string }{
@@ -112,6 +113,7 @@ func (c *cluster) stopAndRestart(active *lab.Node, unit string) *lab.Node {
 
 // When a machine shuts down, its resources move away first, and the cluster does not treat the node as lost.
 func TestMachineShutdownMovesResourcesAway(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	client := c.Fetch(floatingIP)

@@ -16,6 +16,7 @@ import (
 // This test checks that the watchdog resets a hung node, and that the service then moves. The cluster has two
 // nodes and a quorum server, but no working fence device.
 func TestWatchdogFencesHungNode(t *testing.T) {
+	t.Parallel()
 	requireWatchdogTests(t)
 	c := newCluster(t, 2)
 	one, server := c.Node(1), c.Node(3)
@@ -45,6 +46,7 @@ func TestWatchdogFencesHungNode(t *testing.T) {
 // that runs the web group. For several token timeouts, that node still believes that it has quorum. The other
 // nodes must not start the web group until the group has stopped running on that node.
 func TestWatchdogFencesNodeAfterOneWayLinkFailure(t *testing.T) {
+	t.Parallel()
 	requireWatchdogTests(t)
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
@@ -75,6 +77,7 @@ func TestWatchdogFencesNodeAfterOneWayLinkFailure(t *testing.T) {
 // This test checks that the watchdog resets a node on which a monitor with role=Stopped has found a second copy of a
 // service. The node is cut off while a dependent resource is stopping on another node, so it cannot stop that copy.
 func TestWatchdogResetsNodeWithServiceThatWasStartedByHand(t *testing.T) {
+	t.Parallel()
 	requireWatchdogTests(t)
 	c := newCluster(t, 3)
 	one, three := c.Node(1), c.Node(3)

@@ -108,6 +108,7 @@ func TestUnusualParametersSurviveDaemonRestarts(t *testing.T) {
 <constraints><rsc_location id="home" rsc="svc" node="node3" score="100"/></constraints></configuration>`)
 	c.run(1, "cibadmin --modify --allow-create --scope configuration --xml-file "+c.path("svc.xml"))
 	c.awaitService(3)
+	c.awaitIdle(1)
 	for _, fault := range []string{"crash", "both crash", "restart"} {
 		handoverFaults[fault](c)
 		c.pause(4 * time.Second)

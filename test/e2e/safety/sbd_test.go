@@ -4,6 +4,7 @@
 package safety
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"strconv"
@@ -271,10 +272,16 @@ func TestSBDIsNotReportedAsReadyIfMsgwaitOutlastsTheTimeout(t *testing.T) {
 	wantNotReady := func() {
 		t.Helper()
 		c.pause(8 * time.Second)
-		readiness, _ := c.try(1, "stonith_admin --readiness") // The tool fails if a node cannot be fenced.
-		if strings.Contains(readiness, proven) || !strings.Contains(readiness, "msgwait is 10s") {
-			t.Fatalf("the readiness check says:\n%s", readiness)
-		}
+		lab.Until(t, limit, "the readiness check names msgwait", func() error {
+			readiness, _ := c.try(1, "stonith_admin --readiness") // The tool fails if a node cannot be fenced.
+			if strings.Contains(readiness, proven) {
+				t.Fatalf("the readiness check says:\n%s", readiness)
+			}
+			if !strings.Contains(readiness, "msgwait is 10s") {
+				return errors.New(readiness)
+			}
+			return nil
+		})
 	}
 	c.loadConfig(1, "property stonith-timeout=10s fencing-check-interval=1s")
 	wantNotReady()

@@ -38,6 +38,9 @@ const (
 	unitPackages = "-p=4"
 	// Tests with real daemons must not compete with another package for the processors.
 	onePackage = "-p=1"
+
+	// agentTests are the tests with Debian's agents and servers that the full tier has time for.
+	agentTests = "^Test(PAFRecipe|CommandsInFirstClusterGuide|DebianResourceAgents|DebianFenceAgents|DebianSCSIFenceAgents|BoothMovesTicket)"
 )
 
 // longDirs hold no test of the quick tier, apart from those in nodesDir itself.
@@ -57,6 +60,9 @@ var rules = []rule{
 	{name: "vms", tier: releaseTier, dirs: []string{"test/vms"}, shardSize: 3},
 	{name: "watchdog-guests", tier: releaseTier, dirs: []string{"lrmd/reset"}, uses: []string{"tier.Debian"}, shardSize: 4},
 	{name: "corosync", tier: releaseTier, dirs: []string{"test/peertools", "test/ringbench"}, flags: []string{onePackage}},
+	{name: "figures", tier: releaseTier, dirs: []string{nodesDir}, tests: "IsMeasured$|^Test(Sixteen|Fifty|QuietLAN|AddressFailoverBeside)"},
+	{name: "agents", tier: fullTier, dirs: []string{nodesDir}, tests: agentTests, flags: []string{"-parallel=3"}},
+	{name: "servers", tier: releaseTier, dirs: []string{nodesDir}, uses: []string{"needPackages"}, shardSize: 5},
 	{name: "mutants-rings", tier: releaseTier, dirs: []string{"test/sim"}, tests: "^TestCheckersCatchMutants$", parts: parts(8)},
 	{name: "mutants-controller", tier: releaseTier, dirs: []string{"crmd/core"}, tests: "^TestClusterSimulationsDetectMutants$", parts: parts(4)},
 	{name: "mutants-stack", tier: releaseTier, dirs: []string{stackDir}, tests: "^TestMutantsAreCaught$"},
@@ -67,9 +73,8 @@ var rules = []rule{
 	// Tests with real daemons spend most of their time waiting, so more of them run at once than there are cores.
 	{name: "safety", tier: fullTier, dirs: []string{"test/e2e/safety"}, flags: []string{"-parallel=6"}},
 	{name: "faults", tier: fullTier, dirs: []string{"test/faults", "test/e2e/cables"}, flags: []string{onePackage}},
-	{name: "servers", tier: fullTier, dirs: []string{nodesDir}, uses: []string{"needPackages"}, flags: []string{"-parallel=3"}},
 	{name: "systemd", tier: fullTier, dirs: []string{nodesDir}, files: "^(systemd_|hold|mounthold)", flags: []string{"-parallel=4"}},
-	{name: "nodes", tier: fullTier, dirs: []string{nodesDir}, flags: []string{onePackage, "-parallel=4"}},
+	{name: "nodes", tier: fullTier, dirs: []string{nodesDir}, flags: []string{onePackage, "-parallel=3"}},
 	{name: "soak", tier: fullTier, dirs: []string{"test/internal/soak"}, flags: []string{onePackage}},
 	{name: "unit", tier: fullTier, flags: []string{unitPackages}},
 }
