@@ -62,6 +62,7 @@ func (c *cluster) switchBuild(n *lab.Node, to build) {
 // while the nodes are upgraded one by one and then downgraded again. After each step,
 // every node writes to the CIB, and all nodes must end up with the same CIB.
 func TestUpgradeKeepsServiceRunning(t *testing.T) {
+	requireTier(t)
 	t.Parallel()
 	old, present := installBuilds(t)
 	c := newCluster(t, 3)

@@ -43,6 +43,9 @@ const (
 	agentTests = "^Test(PAFRecipe|CommandsInFirstClusterGuide|DebianResourceAgents|DebianFenceAgents|DebianSCSIFenceAgents|BoothMovesTicket)"
 )
 
+// threeLabs keeps two cores busy with booting nodes.
+var threeLabs = []string{onePackage, "-parallel=3"}
+
 // longDirs hold no test of the quick tier, apart from those in nodesDir itself.
 var longDirs = []string{nodesDir, "test/vms", "test/peertools", "test/ringbench"}
 
@@ -61,8 +64,10 @@ var rules = []rule{
 	{name: "watchdog-guests", tier: releaseTier, dirs: []string{"lrmd/reset"}, uses: []string{"tier.Debian"}, shardSize: 4},
 	{name: "corosync", tier: releaseTier, dirs: []string{"test/peertools", "test/ringbench"}, flags: []string{onePackage}},
 	{name: "figures", tier: releaseTier, dirs: []string{nodesDir}, tests: "IsMeasured$|^Test(Sixteen|Fifty|QuietLAN|AddressFailoverBeside)"},
-	{name: "agents", tier: fullTier, dirs: []string{nodesDir}, tests: agentTests, flags: []string{"-parallel=3"}},
+	{name: "agents", tier: fullTier, dirs: []string{nodesDir}, tests: agentTests, flags: threeLabs},
 	{name: "servers", tier: releaseTier, dirs: []string{nodesDir}, uses: []string{"needPackages"}, shardSize: 5},
+	{name: "units", tier: fullTier, dirs: []string{nodesDir}, files: "^systemd_(|class_|exclusive_|ordinary_|survivors_)test", flags: threeLabs},
+	{name: "systemd", tier: releaseTier, dirs: []string{nodesDir}, files: "^(systemd_|hold|mounthold)", flags: threeLabs, shardSize: 72},
 	{name: "mutants-rings", tier: releaseTier, dirs: []string{"test/sim"}, tests: "^TestCheckersCatchMutants$", parts: parts(8)},
 	{name: "mutants-controller", tier: releaseTier, dirs: []string{"crmd/core"}, tests: "^TestClusterSimulationsDetectMutants$", parts: parts(4)},
 	{name: "mutants-stack", tier: releaseTier, dirs: []string{stackDir}, tests: "^TestMutantsAreCaught$"},
@@ -73,8 +78,7 @@ var rules = []rule{
 	// Tests with real daemons spend most of their time waiting, so more of them run at once than there are cores.
 	{name: "safety", tier: fullTier, dirs: []string{"test/e2e/safety"}, flags: []string{"-parallel=6"}},
 	{name: "faults", tier: fullTier, dirs: []string{"test/faults", "test/e2e/cables"}, flags: []string{onePackage}},
-	{name: "systemd", tier: fullTier, dirs: []string{nodesDir}, files: "^(systemd_|hold|mounthold)", flags: []string{"-parallel=4"}},
-	{name: "nodes", tier: fullTier, dirs: []string{nodesDir}, flags: []string{onePackage, "-parallel=3"}},
+	{name: "nodes", tier: fullTier, dirs: []string{nodesDir}, flags: threeLabs},
 	{name: "soak", tier: fullTier, dirs: []string{"test/internal/soak"}, flags: []string{onePackage}},
 	{name: "unit", tier: fullTier, flags: []string{unitPackages}},
 }
