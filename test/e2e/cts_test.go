@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
-// This test runs the daemon test suites of Pacemaker 3.0.2. In each suite, the number of
+// This test runs the daemon test suites of Pacemaker 3. In each suite, the number of
 // passing cases must not fall below the recorded minimum.
 func TestQuoratePassesPacemakerDaemonSuites(t *testing.T) {
 	t.Parallel()

@@ -116,5 +116,5 @@ func TestStopWarnsIfAnotherUnitCanRestartResource(t *testing.T) {
 	c.startGroupOnNode1("systemd:db")
 	c.run(c.Node(1), "systemctl", "start", "report")
 	c.leaveWithoutFencing("crm_standby -v on", "r0")
-	c.awaitLine(c.Node(1), "journalctl -u quorate-lrmd -o verbose", `(?is)another unit can start it again.*trigger=report\.service`)
+	c.awaitLine(c.Node(1), "journalctl -u quorate-lrmd -o verbose", `another service starts it again.*wanted_by=report\.service`)
 }
