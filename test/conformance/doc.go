@@ -5,7 +5,7 @@
 // in this package run both programs with the same options, and package mutants runs both on
 // randomly modified states.
 //
-// The comparisons run only in the full tier, and need Pacemaker 3.0.2; see docs/testing.md.
+// The comparisons run only in the release tier, which downloads Pacemaker 3; see docs/testing.md.
 // One more test runs the optional corpora for the crm shell and the heartbeat converter.
 // No part of Pacemaker's program is included in this project.
 package conformance
