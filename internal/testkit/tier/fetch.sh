@@ -43,6 +43,7 @@ else
 	for program in tree/usr/sbin/*; do
 		cat >"tree/run/${program##*/}" <<-END
 			#!/bin/sh
+			export CIB_shadow_dir="\${CIB_shadow_dir:-/tmp}"
 			PCMK_schema_directory='$tree/usr/share/pacemaker' exec '$libraries'/ld-linux* --library-path '$libraries' \\
 				--argv0 '${program##*/}' '$tree/${program#tree/}' "\$@"
 		END
