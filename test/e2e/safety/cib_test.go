@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/bare"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
@@ -53,7 +54,7 @@ func (c *cluster) freezableCIBDisk(node int) (freeze func()) {
 	c.check(os.MkdirAll(dir, 0o750))
 	for _, argv := range [][]string{{"mkfs.ext4", "-q", image, "16M"}, {"mount", "-o", "loop", image, dir}} {
 		if out, err := exec.Command(argv[0], argv[1:]...).CombinedOutput(); err != nil {
-			c.t.Skipf("cannot create a file system: %v: %v\n%s", argv, err, out)
+			tier.Missing(c.t, "cannot create a file system: %v: %v\n%s", argv, err, out)
 		}
 	}
 	c.t.Cleanup(func() {

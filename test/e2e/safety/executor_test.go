@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -221,7 +222,7 @@ func TestGroupKeepsOrderWhenExecutorRestartsDuringSlowAction(t *testing.T) {
 		delay = 12 * time.Second
 	)
 	if _, err := os.Stat(agent); err != nil {
-		t.Skip("the resource-agents package is not installed")
+		tier.Missing(t, "the package resource-agents is not installed; make test-full installs it")
 	}
 	t.Parallel()
 	for _, tc := range []struct{ action, params, group string }{
@@ -315,7 +316,7 @@ func TestRunningResourceIsFoundWhenJournalDiskIsFull(t *testing.T) {
 func (c *cluster) hangDirectory(dir string) {
 	fd, err := syscall.Open("/dev/fuse", syscall.O_RDWR|syscall.O_CLOEXEC, 0)
 	if err != nil {
-		c.t.Skipf("FUSE is not available: %v", err)
+		tier.Missing(c.t, "this test needs /dev/fuse: %v", err)
 	}
 	c.t.Cleanup(func() {
 		_ = syscall.Close(fd)

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/bare"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
@@ -198,7 +199,7 @@ func (c *cluster) makeUnkillable(node int, daemon string) {
 	c.t.Helper()
 	group, err := os.MkdirTemp("/sys/fs/cgroup/freezer", "quorate-test")
 	if err != nil {
-		c.t.Skipf("the freezer of cgroup version 1 is not available: %v", err)
+		tier.Missing(c.t, "this test needs the freezer of cgroup version 1: %v", err)
 	}
 	set := func(file, text string) { c.check(os.WriteFile(filepath.Join(group, file), []byte(text), 0o600)) }
 	c.t.Cleanup(func() {
