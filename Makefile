@@ -121,7 +121,7 @@ soak:
 
 # "make check" runs the race detector on the shells of the daemons. "make test-full" runs it on every package that starts
 # goroutines. It would take minutes on the pure cores and the simulations, and find nothing.
-RACE = ./agents/exec ./cib/client ./cib/engine ./crmd/engine ./crmd/node ./crmd/remote ./internal/ipc ./lrmd/client \
+RACE = ./agents/exec ./cib/client ./cib/engine ./crmd/engine ./crmd/node ./internal/ipc ./lrmd/client \
 	./lrmd/link ./lrmd/runner ./messaging/client ./messaging/native ./messaging/transport ./transition/runner
 CONCURRENT = $$(git grep -lE '\bgo (func|[a-zA-Z_.]+\()|\.Go\(' -- '*.go' ':!*_test.go' ':!test' | xargs -n1 dirname | sort -u | sed 's|^|./|')
 # atexit_sleep_ms=0 removes the race detector's one-second wait at exit, which slows down tests that run their own

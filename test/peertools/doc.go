@@ -6,7 +6,7 @@
 // with the daemon stopped. The package also runs corosync-qdevice against Quorate's qnetd, and Pacemaker's daemons on
 // Quorate's messagingd.
 //
-//	make test-full SUITE=corosync
+//	make test-release SUITE=corosync
 //
 // The tests run only in the full tier. They download Debian's packages, and overlay them on the machines' root file
 // system (see test/e2e/lab).

@@ -31,7 +31,7 @@ func FileFlag(fs *pflag.FlagSet, to *string) {
 	fs.StringVar(to, "output-to", "", "Write the output to this `file` instead of standard output (-)")
 }
 
-// Add gives a command all output options, and must follow the setting of its RunE. When RunE runs, as is "text" or "xml",
+// Add declares all output options of a command, and must follow the setting of its RunE. When RunE runs, as is "text" or "xml",
 // or "none" if the tool sets [Style.HandlesNone], and standard output leads to the file that --output-to names.
 func Add(cmd *cobra.Command, sys *cli.IO, args []string, as *string) *Style {
 	formats := []Format{Text, XML, None}

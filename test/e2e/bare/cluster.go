@@ -30,7 +30,7 @@ type Options struct {
 	Bin string
 	// Agents is the directory of the OCF agents. The default is the subdirectory "ocf" of [Cluster.Dir].
 	Agents string
-	// Isolated gives the cluster a network namespace of its own, in which node N has the address 127.0.0.1N. That needs root,
+	// Isolated puts the cluster into a network namespace of its own, in which node N has the address 127.0.0.1N. That needs root,
 	// and the nodes then run as root. Otherwise they run without privileges, as "nobody" if the test runs as root.
 	Isolated bool
 	// Totem and Quorum hold additional lines for those sections of corosync.conf.
@@ -144,7 +144,7 @@ func (c *Cluster) conf() string {
 // runsAsNobody reports whether the nodes run as another user than the test.
 func (c *Cluster) runsAsNobody() bool { return !c.Isolated && os.Geteuid() == 0 }
 
-// chown gives a file to the user of the nodes.
+// chown makes the user of the nodes the owner of a file.
 func (c *Cluster) chown(path string) error {
 	if !c.runsAsNobody() {
 		return nil

@@ -20,7 +20,7 @@ func (c *cluster) hasQuorum(node int) bool {
 	return strings.Contains(out, "Quorate:          Yes")
 }
 
-// renameNode3 gives node3 the name node4. The machine, its address and its node ID stay the same.
+// renameNode3 renames node3 to node4. The machine, its address and its node ID stay the same.
 func (c *cluster) renameNode3() {
 	c.write("node3/etc/hostname", 0o644, "node4\n")
 	c.editNodeList([]string{"name: node3", "name: node4"}, 1, 2, 3)

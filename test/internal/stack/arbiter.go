@@ -188,7 +188,7 @@ func arbiterRingID(id messaging.RingID) qnet.RingID {
 	return qnet.RingID{Node: uint32(id.Rep), Seq: id.Seq}
 }
 
-// report tells the server of a new ring.
+// report sends a new ring to the server.
 func (v *voter) report(id messaging.RingID, members []*bus) {
 	ev := &qdevice.Ring{ID: arbiterRingID(id)}
 	for _, b := range members {

@@ -174,7 +174,7 @@ func (w *world) checkBlock(b *block) bool {
 	return true
 }
 
-// startAllNodes gives all nodes power and a network, and starts the daemons that are not running.
+// startAllNodes powers on and reconnects all nodes, and starts the daemons that are not running.
 func (w *world) startAllNodes() {
 	for _, m := range w.nodes {
 		for _, d := range w.cfg.devices {

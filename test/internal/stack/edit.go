@@ -59,7 +59,7 @@ func (w *world) replaceConfiguration(l Line, change func(*etree.Element) *etree.
 	}
 }
 
-// rename gives a resource another ID, and updates the constraints. The parameters stay the same, so the agent manages
+// rename changes the ID of a resource, and updates the constraints. The parameters stay the same, so the agent manages
 // the same service under either ID. Later steps and the "agent:" lines of the trace keep using the first name.
 func (w *world) rename(l Line) {
 	r, to := w.pickResource(l), l.text("to", "renamed")
