@@ -6,6 +6,7 @@ package e2e
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -142,5 +143,18 @@ func requireTier(t *testing.T) {
 	t.Helper()
 	if !slices.Contains(quickTests, topLevelName(t)) {
 		tier.RequireFull(t)
+	}
+}
+
+// A renamed test would otherwise leave the quick tier unnoticed.
+func TestQuickTestsExist(t *testing.T) {
+	out, err := exec.CommandContext(t.Context(), os.Args[0], "-test.list=^Test").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range quickTests {
+		if !slices.Contains(strings.Fields(string(out)), name) {
+			t.Errorf("quickTests names %s, which does not exist", name)
+		}
 	}
 }
