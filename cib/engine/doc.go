@@ -10,8 +10,9 @@
 // replica. Queued disk writes are combined so that they share one sync.
 //
 // Queries run in the caller's goroutine against the latest document, which is immutable. If the messaging
-// daemon is unreachable, queries still work and writes wait until they time out. As in Pacemaker, writes do
-// not require quorum.
+// daemon is unreachable, queries still work and writes wait until they time out. An administrator's
+// configuration change is refused if a later merge could discard it, unless the change is forced (see
+// [replica.Core.Isolation]).
 //
 //	e, err := engine.Open(engine.Config{Bus: bus, Dir: dir, Clock: clk, Log: log})
 //	defer e.Close()
