@@ -419,6 +419,6 @@ func set(t *testing.T, c *Config, name, value string) {
 // that it checks.
 func TestRingBehavesAsScripted(t *testing.T) { runScripts(t, "testdata/ring") }
 
-// TestRingHandlesDocumentedCornerCases runs the scripts for the corner cases listed in
-// docs/design/messaging-checks.md.
+// TestRingHandlesDocumentedCornerCases runs the scripts in testdata/corner. Each is named after the corner case of
+// the Totem protocol that it checks.
 func TestRingHandlesDocumentedCornerCases(t *testing.T) { runScripts(t, "testdata/corner") }
