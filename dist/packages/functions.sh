@@ -43,7 +43,7 @@ advise_restart() {
 	echo "quorate: the old programs run until you restart them: systemctl restart corosync pacemaker"
 	if [ -n "$(lockspaces)" ]; then
 		echo "quorate: this node uses DLM. Do not restart it in maintenance mode, and first unmount the cluster"
-		echo "quorate: file systems that are not resources, or it will be fenced. See \"Nodes with DLM\" in install.md."
+		echo "quorate: file systems that are not resources, or it will be fenced. See dlm.md in the manual."
 	fi
 }
 
