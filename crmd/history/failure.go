@@ -94,15 +94,20 @@ func (r *Resource) DisplacedFailures() []string {
 	return ids
 }
 
-// EndedMonitors returns the sorted IDs of the successful records of recurring operations that no longer run. It returns
-// nil if r is nil.
-func (r *Resource) EndedMonitors() []string {
+// Superseded returns the sorted IDs of the records that describe the past: those of successful recurring operations
+// that no longer run, and those of migrations that a successful operation has followed. The scheduler ignores them only
+// because RSC_last_0 is newer. It returns nil if r is nil.
+func (r *Resource) Superseded() []string {
 	if r == nil {
 		return nil
 	}
+	last := r.lastRecord()
 	var ids []string
 	for id, e := range r.Records {
-		if _, isRunning := r.Recurring[id]; id != r.failureID() && status.HistoryInterval(e) > 0 && isSuccess(e) && !isRunning {
+		_, isRunning := r.Recurring[id]
+		hasEnded := id != r.failureID() && status.HistoryInterval(e) > 0 && isSuccess(e) && !isRunning
+		isMigration := id == r.ID+"_migrate_to_0" || id == r.ID+"_migrate_from_0"
+		if hasEnded || isMigration && isSuccess(last) && document.Get(last, "operation") != "monitor" && status.NewerOp(last, e) > 0 {
 			ids = append(ids, id)
 		}
 	}

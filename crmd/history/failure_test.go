@@ -104,3 +104,24 @@ func TestFailuresAreRestoredAfterCleanRestartOfExecutor(t *testing.T) {
 		}
 	}
 }
+
+func TestMigrationIsSupersededOnlyByALaterSuccess(t *testing.T) {
+	migration, stop := resultOfDB("migrate_to", 0, 2, outcome.OK), resultOfDB("stop", 0, 3, outcome.OK)
+	for _, c := range []struct {
+		name    string
+		results []lrmd.Result
+		want    []string
+	}{
+		{"it is the last operation", []lrmd.Result{resultOfDB("start", 0, 1, outcome.OK), migration}, nil},
+		{"a stop has failed", []lrmd.Result{migration, resultOfDB("stop", 0, 3, 1)}, nil},
+		{"a stop has succeeded", []lrmd.Result{migration, stop}, []string{"db_migrate_to_0"}},
+	} {
+		n := NewNode("1", "node1")
+		for _, res := range c.results {
+			n.Add(res, OriginUpdate, nil)
+		}
+		if got := n.Resource("db").Superseded(); !slices.Equal(got, c.want) {
+			t.Errorf("%s: the superseded records are %v, want %v", c.name, got, c.want)
+		}
+	}
+}

@@ -216,9 +216,8 @@ func (l *machine) record(res lrmd.Result) {
 		"call_id", res.CallID, "op_status", int(res.Status), "exit_reason", res.ExitReason, "ran", res.Ran,
 		"interval", res.Op.Interval)
 	if res.Op.Action == "monitor" && res.Op.Interval == 0 {
-		// A stop leaves the records of its canceled monitors behind. The scheduler ignores them because they are older
-		// than the last start. The probe overwrites that start, so those monitors would seem to run again.
-		l.forgetRecords(res.Op.Resource, l.history.Resource(res.Op.Resource).EndedMonitors())
+		// The probe overwrites the last start or stop, so the records that it superseded would seem to be current again.
+		l.forgetRecords(res.Op.Resource, l.history.Resource(res.Op.Resource).Superseded())
 	}
 	l.writeResult(res, l.agent(res.Op.Agent).meta, nil)
 	if res.Op.Interval == 0 && res.Op.Action != "notify" {
