@@ -14,12 +14,13 @@ import (
 var fetchScript string
 
 // fetch runs fetch.sh for the named directory of outside software, and returns that directory.
-func fetch(tb testing.TB, kind, name, release, pkg string) string {
+func fetch(tb testing.TB, kind, name, releases, pkg string) string {
 	tb.Helper()
 	RequireFull(tb)
 	dir := Software(name)
-	if out, err := exec.CommandContext(tb.Context(), "sh", "-c", fetchScript, "fetch", kind, dir, release, pkg).CombinedOutput(); err != nil {
-		tb.Fatalf("cannot download %s of Debian %s into %s; this needs a working apt: %v\n%s", pkg, release, dir, err, out)
+	if out, err := exec.CommandContext(tb.Context(), "sh", "-c", fetchScript, "fetch", kind, dir, releases, pkg).CombinedOutput(); err != nil {
+		tb.Fatalf("cannot download %s from Debian (%s) into %s; this needs a working apt and a mirror with that package: %v\n%s",
+			pkg, releases, dir, err, out)
 	}
 	return dir
 }
@@ -31,12 +32,21 @@ func DebianSource(tb testing.TB, name, release, pkg string) string {
 	return fetch(tb, "source", name, release, pkg)
 }
 
-// pacemakerRelease is Debian 13, which has Pacemaker 3.0.0.
-const pacemakerRelease = "trixie"
+const (
+	// pacemakerVersion is the version of Pacemaker's tools and schemas. The comparisons need at least 3.0.2, which has
+	// the feature set (3.20.5), the API version (2.42) and the option names (fencing-enabled) that Quorate writes.
+	pacemakerVersion = "3.0.3"
+	// pacemakerReleases are the Debian releases in which to look for that version. No stable release has it. When both
+	// have moved on, the download fails, and pacemakerVersion must be raised.
+	pacemakerReleases = "forky sid"
+	// pacemakerSourceRelease is Debian 13, which has Pacemaker 3.0.0. The test suites in the source tree do not depend on
+	// the feature set, so a stable release serves.
+	pacemakerSourceRelease = "trixie"
+)
 
 func pacemakerTools(tb testing.TB) string {
 	tb.Helper()
-	return fetch(tb, "programs", "pacemaker3", pacemakerRelease, "pacemaker-cli-utils")
+	return fetch(tb, "programs", "pacemaker-"+pacemakerVersion, pacemakerReleases, "pacemaker-cli-utils="+pacemakerVersion+"-*")
 }
 
 // PacemakerSimulator returns the path of crm_simulate from Pacemaker 3. The test is skipped in the quick tier.
@@ -56,5 +66,5 @@ func PacemakerSchemas(tb testing.TB) string {
 // tier.
 func PacemakerSource(tb testing.TB) string {
 	tb.Helper()
-	return DebianSource(tb, "pacemaker3-source", pacemakerRelease, "pacemaker")
+	return DebianSource(tb, "pacemaker3-source", pacemakerSourceRelease, "pacemaker")
 }

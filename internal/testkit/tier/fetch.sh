@@ -2,15 +2,16 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Usage: fetch.sh source|programs DIRECTORY RELEASE PACKAGE
+# Usage: fetch.sh source|programs DIRECTORY RELEASES PACKAGE[=VERSION]
 #
 # Unpacks a package of any Debian release into DIRECTORY, unless that directory exists. It uses the machine's Debian mirror
-# with private package lists, so it changes nothing in the machine's apt configuration.
+# with private package lists, so it changes nothing in the machine's apt configuration. RELEASES is a list of words, and the
+# first release that has the package is used. VERSION may be a shell pattern.
 #
 # With "source", it unpacks the upstream source. With "programs", it unpacks the package with all of its dependencies.
 # DIRECTORY/run then holds a script for each program in /usr/sbin, which runs it with the libraries and Pacemaker schemas of that release.
 set -eu
-kind=$1 tree=$2 release=$3 package=$4
+kind=$1 tree=$2 releases=$3 package=$4
 mkdir -p "$(dirname "$tree")"
 exec 9>"$tree.lock"
 flock 9
@@ -23,20 +24,25 @@ mkdir -p "$work/lists/partial" "$work/cache/archives/partial" "$work/tree"
 cd "$work"
 # shellcheck disable=SC2016 # apt expands the field
 mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
-type=deb
-[ "$kind" = programs ] || type=deb-src
-echo "$type [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] ${mirror:-http://deb.debian.org/debian} $release main" >sources.list
+type=deb action=install
+[ "$kind" = programs ] || type=deb-src action=source
 : >status
 private_apt() {
 	apt-get -qq -y -o Dir::Etc::SourceList="$work/sources.list" -o Dir::Etc::SourceParts=/dev/null \
 		-o Dir::State::Lists="$work/lists" -o Dir::State::status="$work/status" -o Dir::Cache="$work/cache" "$@"
 }
-private_apt update
+download() {
+	for release in $releases; do
+		echo "$type [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] ${mirror:-http://deb.debian.org/debian} $release main" >sources.list
+		private_apt update && private_apt --download-only --no-install-recommends "$action" "$package" && return
+		private_apt clean
+	done
+	return 1
+}
+download
 if [ "$kind" = source ]; then
-	private_apt --download-only source "$package"
 	tar -x --strip-components=1 -C tree -f ./*.orig.tar.?z
 else
-	private_apt --download-only --no-install-recommends install "$package"
 	for file in cache/archives/*.deb; do dpkg-deb -x "$file" tree; done
 	libraries=$tree/usr/lib/$(uname -m)-linux-gnu
 	mkdir -p tree/run
