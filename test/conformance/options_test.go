@@ -24,7 +24,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/schema"
 	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/pacemaker/simulate"
 	"github.com/quorate/quorate/internal/testkit/tier"
 )
@@ -46,6 +48,7 @@ func corpusFiles(t *testing.T, pattern string) []string {
 // for use in options such as --node-down.
 type testState struct {
 	path, name       string
+	schema           string
 	nodes, resources []string
 	tickets          []string
 	remotes          bool // the state has remote nodes, guest nodes or bundles
@@ -201,7 +204,7 @@ func newSubject(t *testing.T, file string, turn int) *testState {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &testState{path: path, name: strings.TrimSuffix(filepath.Base(file), ".xml"), turn: turn}
+	s := &testState{path: path, name: strings.TrimSuffix(filepath.Base(file), ".xml"), schema: schema.Of(root), turn: turn}
 	for n := range document.Children(document.Section(root, "nodes"), "node") {
 		s.nodes = append(s.nodes, document.Get(n, "uname"))
 	}
@@ -256,6 +259,9 @@ func compareSet(t *testing.T, real string, s *testState, set *optionSet) verdict
 	if slices.Contains(args, "--output-as=xml") && strings.Contains(got.Stdout, "<modifications") {
 		got.Stdout = nestLikePacemaker(t, got.Stdout)
 	}
+	if strings.HasPrefix(got.File, "<cib") && !slices.Contains(args, "-w") {
+		got.File = upgradeSavedCIB(t, s, got.File)
+	}
 	want.File, got.File = normalizeSavedCIB(want.File), normalizeSavedCIB(got.File)
 	if strings.HasPrefix(got.Stderr, want.Stderr) || slices.Contains(args, "-V") {
 		got.Stderr = want.Stderr // our tool may print additional messages
@@ -265,6 +271,24 @@ func compareSet(t *testing.T, real string, s *testState, set *optionSet) verdict
 		return notMade
 	}
 	return sameAnswer
+}
+
+// upgradeSavedCIB checks that our tool has saved a CIB in the schema of its input, as Pacemaker 2.1.5 does. It returns
+// the CIB in the newest schema, in which Pacemaker 3 saves it. With --watchdog, our tool upgrades the CIB itself.
+func upgradeSavedCIB(t *testing.T, s *testState, text string) string {
+	t.Helper()
+	root, err := document.Parse([]byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := schema.Of(root); got != s.schema {
+		t.Errorf("the saved CIB has the schema %s, want %s", got, s.schema)
+	}
+	upgraded, err := schema.Upgrade(root, schema.Newest())
+	if err != nil {
+		t.Fatalf("cannot upgrade the saved CIB: %v: %v", err, upgraded.Faults)
+	}
+	return string(document.Format(upgraded.CIB))
 }
 
 // normalizeSavedCIB removes the known differences between the CIBs that the two programs save.
@@ -438,7 +462,6 @@ func TestUsageErrorsMatchPacemaker(t *testing.T) {
 		{"-x", write("torn.xml", "<cib><configuration>")},
 		{"-x", write("empty.xml", "")},
 		{"-x", write("unknown.xml", cib(`validate-with="pacemaker-9.9"`, ""))},
-		{"-x", write("without.xml", cib("", ""))},
 		{"-S", "-x", write("unchecked.xml", cib(`validate-with="none"`, ""))},
 		{"-x", write("invalid.xml", cib(`validate-with="pacemaker-4.0"`, "<nonsense/>"))},
 		{"-x", good, "-Z"},
@@ -472,18 +495,28 @@ func TestUsageErrorsMatchPacemaker(t *testing.T) {
 			if strings.Contains(got.Stdout, "<modifications") && strings.HasPrefix(got.Stdout, "<pace") {
 				got.Stdout = nestLikePacemaker(t, got.Stdout)
 			}
-			if strings.HasPrefix(got.Stderr, want.Stderr) || strings.Contains(want.Stderr, "Relax-NG") && got.Stderr != "" {
-				got.Stderr = want.Stderr // our tool may print more text, and its schema errors have different wording
+			// Pacemaker's schema errors come from libxml2, whose wording varies. Both tools must name the invalid element.
+			bothNameElement := want.Code == int(exit.Config) && strings.Contains(want.Stderr, "nonsense") && strings.Contains(got.Stderr, "nonsense")
+			if strings.HasPrefix(got.Stderr, want.Stderr) || bothNameElement {
+				got.Stderr = want.Stderr // our tool may print more text
 			}
 			if d := cmp.Diff(want, got); d != "" {
 				t.Errorf("the outputs differ (-Pacemaker +Quorate):\n%s", d)
 			}
 		})
 	}
+	// This difference is deliberate: like Pacemaker 2.1.5, our tool accepts a CIB that names no schema.
+	t.Run("no schema", func(t *testing.T) {
+		args := []string{"-x", write("without.xml", cib("", ""))}
+		theirs, ours := runPacemaker(t, real, args, nil, io.Discard, io.Discard), runOurs(args, nil, io.Discard, io.Discard)
+		if theirs != int(exit.Config) || ours != 0 {
+			t.Errorf("the exit codes are %d (Pacemaker) and %d (Quorate), want %d and 0", theirs, ours, exit.Config)
+		}
+	})
 }
 
 // durationPattern matches a duration in profiling output.
-var durationPattern = regexp.MustCompile(`[0-9]+\.[0-9]+( secs|")`)
+var durationPattern = regexp.MustCompile(`(\.\.\. |duration=")[0-9]+\.[0-9]+`)
 
 // TestProfileOutputMatchesPacemaker compares everything except the durations.
 func TestProfileOutputMatchesPacemaker(t *testing.T) {
@@ -513,7 +546,7 @@ func TestProfileOutputMatchesPacemaker(t *testing.T) {
 		var wantOut, wantErr, gotOut, gotErr bytes.Buffer
 		want.Code = runPacemaker(t, real, args, nil, &wantOut, &wantErr)
 		got.Code = runOurs(args, nil, &gotOut, &gotErr)
-		mask := func(s string) string { return durationPattern.ReplaceAllString(maskRequest(s), "TIME$1") }
+		mask := func(s string) string { return durationPattern.ReplaceAllString(maskRequest(s), "${1}TIME") }
 		want.Stdout, got.Stdout = mask(wantOut.String()), mask(gotOut.String())
 		if d := cmp.Diff(want, got); d != "" {
 			t.Errorf("%s: the outputs differ (-Pacemaker +Quorate):\n%s", strings.Join(args[2:], " "), d)
