@@ -47,6 +47,7 @@ type comparison struct {
 	lenient int // number of states that only Pacemaker rejected
 	crashed int
 	varying int
+	excused int // number of states with different decisions that deliberateDifference explains
 	differ  map[string]int
 	lines   []string
 }
@@ -128,6 +129,9 @@ func (h *comparison) count(t *trial, root *etree.Element, changes []mutate.Chang
 		h.crashed++
 		h.lines = append(h.lines, fmt.Sprintf("crashed: %v: %v\n", t, changes))
 		h.save(t.name("crash-", ".xml"), document.Format(root))
+	case differInDecisions(wrong) && deliberateDifference(root) != "":
+		h.excused++
+		h.lines = append(h.lines, fmt.Sprintf("deliberate: %v: %s\n", t, deliberateDifference(root)))
 	default:
 		h.tried++
 		for _, k := range wrong {
@@ -136,10 +140,15 @@ func (h *comparison) count(t *trial, root *etree.Element, changes []mutate.Chang
 		if len(wrong) == 0 {
 			h.all++
 		}
-		if !slices.ContainsFunc(wrong, func(k string) bool { return k != "summary" && k != "scores" }) {
+		if !differInDecisions(wrong) {
 			h.equal++
 		}
 	}
+}
+
+// differInDecisions reports whether the outputs that differ include the exit code, the decisions or the graph.
+func differInDecisions(wrong []string) bool {
+	return slices.ContainsFunc(wrong, func(k string) bool { return k != "summary" && k != "scores" })
 }
 
 // codeInvalid is Pacemaker's exit code for a CIB that fails schema validation.
@@ -179,7 +188,11 @@ func differences(want, got outcome) []string {
 	return out
 }
 
-func (t *trial) runReal(root *etree.Element) outcome { return t.runProgram(t.h.real, root) }
+func (t *trial) runReal(root *etree.Element) outcome {
+	o := t.runProgram(t.h.real, root)
+	o.parts["exp"] = capPriorities(o.parts["exp"])
+	return o
+}
 
 // runProgram runs one program on a state.
 func (t *trial) runProgram(p crmSimulate, root *etree.Element) outcome {

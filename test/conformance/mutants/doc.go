@@ -4,8 +4,9 @@
 // Package mutants compares the results of our scheduler with those of Pacemaker's crm_simulate.
 //
 // TestMutatedCIBsMatchPacemaker modifies the states of the conformance corpus at random (see
-// package mutate) and runs both programs on them. It needs the crm_simulate of the Pacemaker
-// version that the corpus comes from. No part of that program is included in this project.
+// package mutate) and runs both programs on them. It downloads the crm_simulate of Pacemaker 3,
+// no part of which is included in this project. A state on which the decisions differ for a reason
+// in deliberate_test.go is reported, and is left out of the result.
 //
 //	QUORATE_TEST_TIER=full QUORATE_MUTATIONS=20000 \
 //		go test ./test/conformance/mutants -run TestMutatedCIBsMatchPacemaker -v

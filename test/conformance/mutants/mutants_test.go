@@ -139,8 +139,8 @@ func (h *comparison) report(t *testing.T) {
 	}
 	share := func(n int) float64 { return 100 * float64(n) / float64(h.tried) }
 	t.Logf("%d states compared: %d (%.2f%%) equal in decisions and graph, %d (%.2f%%) completely equal; "+
-		"Pacemaker rejected %d (of which we accepted %d), crashed on %d and was nondeterministic on %d",
-		h.tried, h.equal, share(h.equal), h.all, share(h.all), h.refused, h.lenient, h.crashed, h.varying)
+		"Pacemaker rejected %d (of which we accepted %d), crashed on %d and was nondeterministic on %d; %d more differ on purpose",
+		h.tried, h.equal, share(h.equal), h.all, share(h.all), h.refused, h.lenient, h.crashed, h.varying, h.excused)
 	for _, k := range outputKinds {
 		t.Logf("%-9s equal in %.2f%%", k, share(h.tried-h.differ[k]))
 	}
