@@ -51,6 +51,7 @@ var longDirs = []string{nodesDir, "test/vms", "test/peertools", "test/ringbench"
 
 var rules = []rule{
 	// The whole full tier should take less than two hours on two cores, and each suite of the release tier less than 30 minutes.
+	{name: "pacemaker-daemons", tier: releaseTier, dirs: []string{nodesDir}, uses: []string{"tier.PacemakerSource"}},
 	{
 		name: "pacemaker", tier: releaseTier, needsCorpora: true, flags: []string{onePackage},
 		uses: []string{"tier.PacemakerSimulator", "tier.PacemakerSchemas", "tier.PacemakerSource"},
