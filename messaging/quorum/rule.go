@@ -46,10 +46,13 @@ func (r Rule) hasSameTerms(other Rule) bool {
 	return r.Expected == other.Expected && r.Tie == other.Tie && maps.Equal(r.Voters, other.Voters)
 }
 
-// newerRule returns the more recent of two quorum rules. If their IDs are equal, it returns the rule with more expected
-// votes. If the expected votes are equal too, it returns the rule with more voters.
+// newerRule returns the more recent of two quorum rules. Two partitions can propose rules with the same ID after an
+// administrator has lowered the votes. The rule with more expected votes, and then with more voters, wins such a tie.
+// The remaining comparisons only make all members choose the same rule.
 func newerRule(a, b Rule) Rule {
-	if cmp.Or(a.ID.compare(b.ID), cmp.Compare(a.Expected, b.Expected), cmp.Compare(len(a.Voters), len(b.Voters))) < 0 {
+	order := cmp.Or(a.ID.compare(b.ID), cmp.Compare(a.Expected, b.Expected), cmp.Compare(len(a.Voters), len(b.Voters)),
+		slices.Compare(slices.Sorted(maps.Keys(a.Voters)), slices.Sorted(maps.Keys(b.Voters))), cmp.Compare(a.Tie, b.Tie))
+	if order < 0 {
 		return b
 	}
 	return a

@@ -109,3 +109,11 @@ func TestNodesAddedToNodelistCountTowardQuorum(t *testing.T) {
 		t.Errorf("four of six nodes have no quorum: %+v", b.cores[3].Result())
 	}
 }
+
+func TestAllMembersChooseTheSameOfTwoRulesWithOneID(t *testing.T) {
+	a := Rule{ID: RuleID{Ring: 7, Step: 1}, Expected: 2, Voters: map[messaging.NodeID]uint32{5: 1, 8: 1}}
+	b := Rule{ID: a.ID, Expected: 2, Voters: map[messaging.NodeID]uint32{9: 1, 10: 1}}
+	if first, second := newerRule(a, b), newerRule(b, a); !first.hasSameTerms(second) {
+		t.Errorf("one member chooses %v, and another chooses %v", first, second)
+	}
+}
