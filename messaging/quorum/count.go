@@ -36,13 +36,18 @@ func (c *Core) totalVotes() (votes, nodes uint32) {
 // the device has voted for any member. In contrast, totalVotes counts the device only if it
 // has voted for the local node.
 func (c *Core) orderedTotal() uint32 {
-	votes, _ := c.nodeVotes()
-	for _, n := range c.nodes {
-		if n.member && n.info.Flags&FlagDeviceCast != 0 {
-			return votes + c.cfg.Device.Votes
+	var device uint32
+	for id, n := range c.nodes {
+		switch {
+		case !n.member || n.info.Flags&FlagDeviceCast == 0:
+		case c.usesOtherDevice(id): // The device is being changed, and one of the two nodes has restarted already.
+			device = max(device, n.info.Device.Votes)
+		default:
+			device = max(device, c.cfg.Device.Votes)
 		}
 	}
-	return votes
+	votes, _ := c.nodeVotes()
+	return votes + device
 }
 
 // registeredVotes returns the votes that the members know to exist: their own, and those of the quorum device if it is
