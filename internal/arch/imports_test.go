@@ -35,6 +35,7 @@ var layers = []layer{
 	{"transition/graph", []string{"internal", "cib/document", "transition/graph"}},
 	{"transition", []string{"proto/transition", "internal", "transition"}},
 	{"pengine", []string{"proto/pengine", "internal", "transition/graph", "pengine", "cib"}},
+	{"crmd/internal/roll", []string{"lrmd/hold"}}, // safety must not depend on the CIB or the scheduler
 	{"crmd", daemonLayers},
 	{"admin", allLayers},
 	{"cli", append([]string{"cli"}, allLayers...)},
@@ -123,8 +124,8 @@ var purePackages = []string{
 	"pengine/sched", "pengine/status", "pengine/explain", "pengine/replan",
 	"crmd/core", "crmd/view", "crmd/step", "crmd/local", "crmd/dc", "crmd/calls",
 	"crmd/election", "crmd/fsa", "crmd/join", "crmd/history", "crmd/fencing", "crmd/survival",
-	"crmd/internal/nodes", "crmd/internal/evidence", "cib/topology", "internal/fenceparam",
-	"agents/sbd", "lrmd/queue", "lrmd/certificate",
+	"crmd/internal/nodes", "crmd/internal/evidence", "crmd/internal/roll", "cib/topology", "internal/fenceparam",
+	"agents/sbd", "lrmd/queue", "lrmd/certificate", "lrmd/hold",
 	"admin/health", "admin/check", "admin/preview", "admin/resource", "admin/node", "admin/fence", "internal/sensitive", "pengine/decisions", "internal/release",
 	"console/view", "console/form", "console/plan",
 	"admin/boothconf", "cli/shell/health", "admin/recipe", "admin/ringconf", "cli/shell/timeline",
