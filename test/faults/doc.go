@@ -8,9 +8,9 @@
 // check the result by looking at what the daemons delivered to their clients (package
 // judge) and at what the tools report. The tests need root and are skipped without it.
 //
-// A few tests always run. The others run only in the full tier:
+// A few tests always run. The others run only in the release tier:
 //
-//	make test-full SUITE=faults
+//	make test-release SUITE=faults
 //
 // QUORATE_FAULTS_SEED sets the seed of the switch. A failed test saves the logs, the most
 // recent frames and a packet capture in $E2E_LOGS, or in a temporary directory whose name

@@ -64,6 +64,7 @@ var rules = []rule{
 	{name: "vms", tier: releaseTier, dirs: []string{"test/vms"}, shardSize: 3},
 	{name: "watchdog-guests", tier: releaseTier, dirs: []string{"lrmd/reset"}, uses: []string{"tier.Debian"}, shardSize: 4},
 	{name: "corosync", tier: releaseTier, dirs: []string{"test/peertools", "test/ringbench"}, flags: []string{onePackage}},
+	{name: "faults", tier: releaseTier, dirs: []string{"test/faults", "test/e2e/cables"}, flags: []string{onePackage}},
 	{name: "figures", tier: releaseTier, dirs: []string{nodesDir}, tests: "IsMeasured$|^Test(Sixteen|Fifty|QuietLAN|AddressFailoverBeside)"},
 	{name: "agents", tier: fullTier, dirs: []string{nodesDir}, tests: agentTests, flags: threeLabs},
 	{name: "servers", tier: releaseTier, dirs: []string{nodesDir}, uses: []string{"needPackages"}, shardSize: 5},
@@ -78,7 +79,6 @@ var rules = []rule{
 	{name: "simulations", tier: fullTier, dirs: []string{stackDir, "crmd/core", "messaging/engine", "cib/replica", "test/sim"}},
 	// Tests with real daemons spend most of their time waiting, so more of them run at once than there are cores.
 	{name: "safety", tier: fullTier, dirs: []string{"test/e2e/safety"}, flags: []string{"-parallel=6"}},
-	{name: "faults", tier: fullTier, dirs: []string{"test/faults", "test/e2e/cables"}, flags: []string{onePackage}},
 	{name: "nodes", tier: fullTier, dirs: []string{nodesDir}, flags: threeLabs},
 	{name: "soak", tier: fullTier, dirs: []string{"test/internal/soak"}, flags: []string{onePackage}},
 	{name: "unit", tier: fullTier, flags: []string{unitPackages}},
