@@ -39,6 +39,19 @@ func TestStartSoonAfterRefusedStart(t *testing.T) {
 	c.awaitOnline(n)
 }
 
+// This test stops the controller after quorate-state@.service has last looked at the daemons, but before that unit ends.
+func TestStopAtTheEndOfAStateUpdateIsNoticed(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1)
+	n := c.Node(1)
+	c.writeUnits(n, map[string]string{
+		"quorate-state@pacemaker.service.d/stop.conf": "[Service]\nExecStartPost=/bin/sh -c " +
+			"'[ -e /run/stopped ] || { touch /run/stopped; systemctl stop quorate-crmd; }'\n",
+	})
+	c.start(n)
+	c.awaitLine(n, wrapperStates, "^active inactive")
+}
+
 // This test checks that the last command wins if it arrives while quorate-state@.service looks at the daemons.
 func TestStateUpdateDoesNotUndoCommands(t *testing.T) {
 	t.Parallel()
