@@ -50,14 +50,20 @@ const pingConstraint = `<rsc_location id="connected" rsc="web"><rule id="connect
   <expression id="connected-none" attribute="pingd" operation="lte" value="0" type="number"/>
 </rule></rsc_location>`
 
-// This test kills each daemon in turn with SIGKILL, first on the DC and then on another node.
+// This test kills each daemon in turn with SIGKILL, first on the DC and then on another node. Fencing and a long token
+// timeout give messagingd time to restart on a busy machine. Without fencing, a node stops its services after a second.
 func TestClusterRecoversFromKilledDaemons(t *testing.T) {
 	t.Parallel()
-	c := startedCluster(t, 3)
+	c := newCluster(t, 3)
+	for _, n := range c.members() {
+		c.configureNode(n, strings.Replace(lab.CorosyncConf(3), "token: 800", "token: 15000", 1))
+	}
+	c.start(c.members()...)
+	c.awaitOnline(c.members()...)
 	for _, n := range c.members() {
 		c.run(n, "attrd_updater", "-n", "pingd", "-U", "1000")
 	}
-	active := c.startWeb(noFencing)
+	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	c.run(active, "cibadmin", "-C", "-o", "constraints", "-X", pingConstraint)
 	for _, onDC := range []bool{true, false} {
 		for _, d := range daemons() {

@@ -60,7 +60,7 @@ func TestReinstallationDoesNotFailResources(t *testing.T) {
 			c.awaitResourceOn("d5", n)
 			c.awaitIdle()
 			for i := range 3 {
-				c.run(n, "sh", "-c", tc.command)
+				c.must(n.Shell(t.Context(), tc.command).Err()) // An installation can outlast the time limit of c.run.
 				if status := c.run(c.Node(1), "crm_mon", "-1f"); strings.Contains(status, "fail-count") || len(c.Fence().Records()) > 0 {
 					t.Errorf("resources failed during installation %d:\n%s", i+1, status)
 					break
