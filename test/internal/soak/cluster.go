@@ -47,7 +47,7 @@ func configuration() string {
 	fmt.Fprintf(&b, "primitive node4 ocf:pacemaker:remote params server=%s reconnect_interval=10s", lab.NodeAddress(4))
 	b.WriteString(` op monitor interval=10s timeout=15s
 primitive db ocf:soak:witnessed params service=db op monitor interval=3s op monitor interval=2s role=Promoted
-primitive switch stonith:fence_lab params pcmk_host_list="node1 node2 node3 node4"
+primitive switch stonith:fence_lab params pcmk_host_list="node1 node2 node3 node4" pcmk_trust_off=true
 group site disk address web
 clone dbs db meta promotable=true clone-max=3
 colocation app-with-db inf: app dbs:Promoted
