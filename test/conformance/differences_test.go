@@ -21,6 +21,9 @@ var deliberateDifferences = []difference{
 		`crm_mon -1 operand`, `crmadmin -N operand other`, `iso8601 -d 2026-03-01 operand`,
 	}},
 	{"a word that is not an option is not ignored", 110, 64, []string{`crm_rule -c -r cli-prefer-rule-idle operand`}},
+	{"--delete-attr takes no value, as documented, although Pacemaker 2.1.5 demands one", 0, 64, []string{
+		`crm_attribute -n cluster-name --delete-attr yes`,
+	}},
 	{"an unknown node has no fail count", 0, 105, []string{`crm_failcount -r web -N nosuch -G`}},
 	{"a missing file is an error", 0, 105, []string{`crm_mon -1 -x nosuch.xml`}},
 	{"an unknown section is not taken to mean the whole CIB", 0, 78, []string{`cibadmin -Q -o bogus`}},
