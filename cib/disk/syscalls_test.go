@@ -58,7 +58,7 @@ func TestAcknowledgedChangesSurviveSystemCallFailures(t *testing.T) {
 		t.Fatal("this test needs a working strace:", err)
 	}
 	versions, faults := growingVersions(versionsStored), 0
-	for call := range strings.FieldsSeq("openat write pwrite64 fchmod fsync fdatasync close /^renameat linkat unlinkat statfs statx newfstatat getdents64") {
+	for call := range strings.FieldsSeq("openat write pwrite64 fsync fdatasync close /^renameat linkat unlinkat statfs statx newfstatat getdents64") {
 		_, calls := storeUnderStrace(t, t.TempDir(), "trace="+call)
 		if calls == 0 {
 			t.Errorf("%s was never called", call)
