@@ -10,17 +10,17 @@ type Job struct {
 	target Machine
 
 	hasSucceeded bool
-	isVoid       bool // the target may have come back since the job began
+	isStale      bool // the target may have come back since the job began
 	isAnnounced  bool // Down has been sent in this round
 }
 
-// IsVoid reports whether the job's success no longer counts, so that the target has to be fenced again.
-func (j *Job) IsVoid() bool { return j.isVoid }
+// IsStale reports whether the job's success no longer counts, so that the target has to be fenced again.
+func (j *Job) IsStale() bool { return j.isStale }
 
 // BeginJob must be called before the first device of a fencing runs. While the target is a member, this node withholds
 // Ready until [Member.EndJob].
 func (m *Member) BeginJob(target Machine) *Job {
-	j := &Job{target: target, isVoid: m.isLeaving}
+	j := &Job{target: target, isStale: m.isLeaving}
 	m.jobs = append(m.jobs, j)
 	return j
 }
@@ -32,7 +32,7 @@ func (m *Member) Succeed(j *Job) {
 	m.proceed()
 }
 
-// EndJob ends a job for any reason: the target is accounted for, the devices have failed, the job is void or withdrawn,
+// EndJob ends a job for any reason: the target is accounted for, the devices have failed, the job is stale or withdrawn,
 // or the target has stayed in the group past the deadline. That is safe at any time, even while a device still runs.
 func (m *Member) EndJob(j *Job) {
 	m.jobs = slices.DeleteFunc(m.jobs, func(other *Job) bool { return other == j })
@@ -41,7 +41,7 @@ func (m *Member) EndJob(j *Job) {
 
 func (m *Member) announceFencings() {
 	for _, j := range m.jobs {
-		if j.hasSucceeded && !j.isVoid && !j.isAnnounced && m.table.members[j.target] == nil {
+		if j.hasSucceeded && !j.isStale && !j.isAnnounced && m.table.members[j.target] == nil {
 			j.isAnnounced = true
 			m.send(Message{Kind: Down, Target: j.target})
 		}

@@ -83,7 +83,7 @@ func (m *Member) Disconnect() {
 	m.table, m.seal, m.hasQuorum, m.isReady = nil, "", false, false
 	for _, j := range m.jobs {
 		// An untrusted node may have missed a round in which the target came back.
-		j.isVoid = j.isVoid || !m.memory.Trusted
+		j.isStale = j.isStale || !m.memory.Trusted
 		j.isAnnounced = false
 	}
 }
@@ -230,7 +230,7 @@ func (m *Member) Claim(c Claim) (hold.Permit, error) {
 	return hold.Permit{Seal: m.seal, Position: m.table.position}, nil
 }
 
-// Leave begins this member's departure, which cannot be taken back. The controller should stay in the group until
+// Leave begins this member's departure, which is final. The controller should stay in the group until
 // [Member.HasLeft] is true, or its node will be fenced.
 func (m *Member) Leave() {
 	m.isLeaving, m.jobs = true, nil

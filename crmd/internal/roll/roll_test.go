@@ -77,7 +77,7 @@ func TestColdStartFencesAbsentNodes(t *testing.T) {
 	r := w.gather(0, 1)
 	w.advanceJob(0, j)
 	w.drain()
-	w.require(j.IsVoid(), "the job of an untrusted node has outlasted its round")
+	w.require(j.IsStale(), "the job of an untrusted node has outlasted its round")
 	w.expectAwaited(1, "node2")
 	w.fence(0, 2)
 	w.start(r, 0, nil)
