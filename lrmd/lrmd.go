@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/outcome"
+	"github.com/quorate/quorate/lrmd/hold"
 )
 
 // An Agent identifies a resource agent.
@@ -65,6 +66,8 @@ type Op struct {
 	// UserData is returned with each result. The controller stores the transition key in
 	// it.
 	UserData string
+	// Permit lets an activation pass the roll call; see package hold. It is zero if the activation needs no claim.
+	Permit hold.Permit `json:"-"`
 	// If Every is set, each result of a recurring operation is reported, not only the
 	// results that differ from the previous one.
 	Every bool

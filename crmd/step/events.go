@@ -44,6 +44,8 @@ type (
 	Message struct {
 		From messaging.MemberID
 		Msg  *wire.Message
+		// Transitional has the meaning of [messaging.Message.Transitional].
+		Transitional bool
 	}
 )
 

@@ -19,6 +19,8 @@ import (
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/internal/fenceconfig"
 	"github.com/quorate/quorate/crmd/internal/nodes"
+	"github.com/quorate/quorate/crmd/internal/roll"
+	"github.com/quorate/quorate/crmd/internal/terms"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
@@ -38,6 +40,9 @@ type Config struct {
 	// Lease is the watchdog lease that the previous controller process on this machine stored. The field is zero
 	// if the previous controller disarmed the watchdog, or if no lease has been stored during the current boot.
 	Lease step.Lease
+	// Memory is the last [step.SaveMemory] of the current boot, and Terms is the last [step.SaveTerms].
+	Memory roll.Memory
+	Terms  terms.File
 	// StartStandby is the value that this node's permanent attribute "standby" must get before the node runs
 	// resources. It is "on", "off", or "" to leave the attribute unchanged.
 	StartStandby string

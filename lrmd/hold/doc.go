@@ -2,16 +2,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 
 // Package hold is the executor's side of the roll call (ADR 47). A hold means that a resource may be active on this
-// machine. An activation is a start, a promotion or a migration.
+// machine. An activation is a start, a promotion or either half of a live migration. Fence devices and connections to
+// remote nodes have no holds.
 //
-// An executor that takes part in the roll call must keep these rules:
+// The executor keeps these rules:
 //
 //   - It queues an activation only if its [Gate] admits the permit and its journal has the hold. It promotes only a
-//     resource that it holds.
-//   - It adds a hold when a probe or a monitor finds the resource.
-//   - It ends a hold only after a successful stop, demotion or negative probe while no activation is queued, or when an
-//     administrator disowns the resource.
-//   - It tells the controller about seals, found resources and ended holds in the order in which they happen.
+//     resource that it holds. An activation without a permit needs only the journal.
+//   - It adds a hold when a probe or a monitor finds the resource. A probe that fails has found nothing.
+//   - It ends a hold after a successful stop, demotion or negative probe, unless an activation is queued or a pin has
+//     existed since that operation began. It also ends one if an administrator disowns the resource, or has set
+//     on-fail=ignore on a stop or demotion that fails.
+//   - It sends an [Update] for every seal, admitted permit and change, in order and before the result that caused it.
 //
 // The package is pure, and not safe for concurrent use.
 package hold

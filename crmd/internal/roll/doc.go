@@ -2,12 +2,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 
 // Package roll decides whether a resource may be activated on a machine (ADR 47). A machine that nobody can account for
-// counts as running everything, so forgetting is always safe. The controller does not use this package yet.
+// counts as running everything, so forgetting is always safe.
 //
 // A round begins with each change of the controllers' group. Each member reports what its executor holds, and what it
-// knows about absent machines. Once every machine is accounted for, the members send Ready, and the round is open when
-// all of them have. Every member computes the same table of holds from the round's messages, and grants a claim only if
-// the table has room for it.
+// knows about the other machines. Once every cluster node is accounted for, the members send Ready, and the round is open
+// when all of them have. Every member computes the same table of holds from the round's messages, and grants a claim only
+// if the table has room for it.
 //
 // The safety argument has three invariants:
 //
@@ -15,16 +15,17 @@
 //   - (b) If a node remembers that a machine is away, that machine is untrusted and holds no more than is remembered.
 //   - (c) In an open round, the table is an upper bound on all holds.
 //
-// A machine gains trust or a claim only in an open round. Every other node has then either sent Ready in that round,
-// after it forgot the machine, or has been reset or has left, and so has forgotten everything. That gives (b). The
-// reports, the seal and (b) give (c), and (c) means that no resource runs on too many machines.
+// A node gains trust or a claim only in an open round. Every other node has then either sent Ready in that round, after it
+// forgot the node, or has been fenced or has left, and so has forgotten everything. A remote node is always away, and gains
+// a claim only after all members have stored it. That gives (b). The reports, the permits and (b) give (c), and (c) means
+// that no resource runs on too many machines.
 //
 // The caller must provide three things:
 //
 //   - The members of a round receive prefixes of one sequence of messages, which keeps the order of each sender. All
 //     nodes see their rounds in the same order.
 //   - With more than two nodes, two rounds never have quorum at once; see [Member.ConfirmQuorum].
-//   - A successful fencing has erased the target's [Memory].
+//   - A successful fencing has erased the target's [Memory], by a reset or by [Member.Distrust].
 //
 // The package is pure, and not safe for concurrent use.
 package roll

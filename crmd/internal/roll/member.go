@@ -4,8 +4,11 @@
 package roll
 
 import (
+	"fmt"
 	"maps"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/quorate/quorate/lrmd/hold"
 )
@@ -24,37 +27,58 @@ type Output struct {
 	// Save replaces the stored [Memory] if it is not nil. If that fails, the caller must erase the stored copy before it
 	// sends anything.
 	Save *Memory
-	// Seal asks for a new seal of the executor. The answer goes to [Member.OnSealed].
-	Seal bool
+	Seal []SealRequest
 	Send []Message
+	// Accuser is a member that counts this node as down although this node was trusted. That breaks invariant (b), for
+	// example after a false confirmation. This node has forgotten everything, and grants nothing in that round.
+	Accuser Machine
+}
+
+// A SealRequest asks an executor for a new seal. The answer goes to [Member.OnUpdate].
+type SealRequest struct {
+	Machine Machine
+	Tag     string
 }
 
 // A Member is one controller's part in the roll call. Call [Member.Take] after each of its other methods.
 type Member struct {
-	self   Machine
-	nodes  []Machine
-	memory Memory
-	jobs   []*Job
+	self     Machine
+	process  string
+	seals    int
+	accounts map[Machine]*account
+	jobs     []*Job
 
-	table *table // nil while the controller is in no round
-	// seal is the seal that this member's last report was based on. It is empty while a new seal is awaited, and no
-	// permit is issued then. The answer therefore covers all claims that have been delivered when it arrives.
-	seal               hold.Seal
-	hasQuorum, isReady bool // in this round
+	isTrusted bool
+	memory    bounds
+	isLeaving bool
 
-	isLeaving, hasLeft bool
+	roundState
 
 	isUnsaved bool
 	out       Output
 }
 
-// New returns a member that is in no round. The nodes are all cluster nodes. The memory is the last one that was saved
-// since the machine booted.
-func New(self Machine, nodes []Machine, saved Memory) *Member {
-	m := &Member{self: self, nodes: nodes, memory: Memory{Trusted: saved.Trusted, Away: Away{}}}
-	if saved.Trusted {
-		maps.Copy(m.memory.Away, saved.Away)
+// A roundState is the part of a [Member] that ends with the round.
+type roundState struct {
+	table              *table // nil while the controller is in no round
+	hasQuorum, isReady bool
+	// isSpoiled is set if this member's earlier messages may be outdated. It then waits for the next round.
+	isSpoiled    bool
+	isRestarting bool
+	declared     map[Machine]bool // this member's declarations that are under way
+	// unstored is the position of a claim that this member has yet to acknowledge, or 0.
+	unstored  hold.Position
+	isStoring bool // Stored is under way
+}
+
+// New returns a member that is in no round. The process name is unique to this controller. The memory is the last one that
+// was saved since the machine booted.
+func New(self Machine, process string, saved Memory) *Member {
+	m := &Member{self: self, process: process, accounts: map[Machine]*account{self: newAccount()}, isTrusted: saved.Trusted, memory: bounds{}}
+	for machine, list := range saved.Away {
+		m.learn(machine, list)
 	}
+	m.isUnsaved = false
 	return m
 }
 
@@ -62,132 +86,176 @@ func New(self Machine, nodes []Machine, saved Memory) *Member {
 func (m *Member) Take() Output {
 	out := m.out
 	if m.isUnsaved {
-		out.Save = &Memory{Trusted: m.memory.Trusted, Away: maps.Clone(m.memory.Away)}
+		out.Save = &Memory{Trusted: m.isTrusted, Away: m.memory.export()}
 	}
 	m.out, m.isUnsaved = Output{}, false
 	return out
 }
 
-// Enter begins a round. The members include this node.
-func (m *Member) Enter(round Round, members []Machine) {
-	m.Disconnect()
-	if !m.hasLeft {
-		m.table = newTable(round, members)
-		m.Reseal()
-		m.proceed()
+// Enter begins a round. The members include this node. The caller sets isUnbroken if no round can have had quorum without
+// this node since the previous round began, or if the cluster has only two nodes.
+func (m *Member) Enter(round Round, members []Machine, isUnbroken bool) {
+	m.endRound(isUnbroken)
+	if m.isLeaving || !m.IsSealed() {
+		return
 	}
+	m.table, m.declared = newTable(round, members), map[Machine]bool{}
+	own := m.accounts[m.self]
+	own.isReported = true
+	m.send(Message{Kind: Report, Machine: m.self, Holds: own.bound("").list(), Away: m.memory.export()})
+	m.proceed()
 }
 
 // Disconnect ends the round without beginning another, as when the messaging daemon is lost.
-func (m *Member) Disconnect() {
-	m.table, m.seal, m.hasQuorum, m.isReady = nil, "", false, false
+func (m *Member) Disconnect() { m.endRound(false) }
+
+func (m *Member) endRound(isUnbroken bool) {
+	m.roundState = roundState{}
+	// An untrusted node may have missed a round in which the target came back.
+	m.outdateJobs(func(*Job) bool { return !m.isTrusted && !isUnbroken })
 	for _, j := range m.jobs {
-		// An untrusted node may have missed a round in which the target came back.
-		j.isStale = j.isStale || !m.memory.Trusted
 		j.isAnnounced = false
 	}
-}
-
-// Reseal makes this member report its holds again. Call it whenever the table may differ from the executor: after the
-// connection to the executor has failed, and after a granted activation was not submitted or was refused.
-func (m *Member) Reseal() { m.seal, m.out.Seal = "", true }
-
-// OnSealed handles a seal of the executor, with all holds at that moment.
-func (m *Member) OnSealed(seal hold.Seal, holds []hold.Hold) {
-	switch {
-	case m.table == nil:
-	case m.isLeaving:
-		m.send(Message{Kind: Leave, Holds: holds})
-	default:
-		m.seal = seal
-		m.send(Message{Kind: Report, Holds: holds, Position: m.table.position, Away: maps.Clone(m.memory.Away)})
+	for machine, a := range m.accounts {
+		a.isReported = false
+		if machine.isRemote() {
+			a.tag = ""
+		}
 	}
 }
 
-// OnFound handles holds that the executor has added without an activation.
-func (m *Member) OnFound(holds []hold.Hold) {
-	if m.seal != "" {
-		m.send(Message{Kind: Found, Holds: holds})
+// Distrust erases the memory, because this node may have been fenced without a reset. The member takes no further part in
+// its round, so the caller must call [Member.Restart] when that doubt has ended.
+func (m *Member) Distrust() {
+	m.isUnsaved = m.isUnsaved || m.isTrusted
+	m.isTrusted, m.memory, m.isSpoiled = false, bounds{}, true
+	m.outdateJobs(func(*Job) bool { return true })
+}
+
+// IsSpoiled reports whether this member waits for the next round.
+func (m *Member) IsSpoiled() bool { return m.isSpoiled }
+
+// Restart asks all members to begin a new round.
+func (m *Member) Restart() {
+	if m.table != nil && !m.isRestarting {
+		m.isSpoiled, m.isRestarting = true, true
+		m.send(Message{Kind: Restart})
 	}
 }
 
-// OnReleased handles holds that have ended. The position is that of the executor's gate at that moment. The
-// controller's own position would be wrong, because the executor may not have received the latest activation yet.
-func (m *Member) OnReleased(holds []hold.Hold, position hold.Position) {
-	if m.seal != "" {
-		m.send(Message{Kind: Release, Holds: holds, Position: position})
+// Deliver handles a message from the group, and reports whether it was valid.
+func (m *Member) Deliver(from Machine, msg Message) bool {
+	if m.table == nil || m.isLeaving {
+		return false
+	}
+	wasOpen := m.table.isOpen()
+	isValid := m.table.apply(from, msg)
+	switch isOwn := from == m.self && msg.Round == m.table.round; {
+	case isValid && msg.Kind == Restart:
+		name, count, _ := strings.Cut(string(msg.Round), "+")
+		n, _ := strconv.Atoi(count) // The first round has no count.
+		m.Enter(Round(fmt.Sprintf("%s+%d", name, n+1)), slices.Collect(maps.Keys(m.table.members)), false)
+		return true
+	case isOwn && msg.Kind == Down:
+		m.onOwnDown(msg.Machine, isValid)
+	case isOwn && msg.Kind == Stored:
+		m.isStoring = false
+	}
+	if isValid {
+		m.checkAccusation(from, msg, wasOpen)
+		m.remember(from, msg, wasOpen)
+		m.followRemotes(from, msg, wasOpen)
+	}
+	m.proceed()
+	return isValid
+}
+
+// checkAccusation asserts invariant (b).
+func (m *Member) checkAccusation(from Machine, msg Message, wasOpen bool) {
+	if _, isAccused := msg.Away[m.self]; isAccused && m.isTrusted && !wasOpen {
+		m.out.Accuser = from
+		m.Distrust()
+		m.Restart()
 	}
 }
 
-// Deliver handles a message from the group.
-func (m *Member) Deliver(from Machine, msg Message) {
-	if m.table == nil || !m.table.apply(from, msg) {
-		return
-	}
-	if msg.Kind == Leave && from == m.self {
-		m.hasLeft = true
-	}
-	if !m.isLeaving {
-		m.remember(from, msg)
-		m.proceed()
-	}
-}
-
-// remember updates the memory after a message.
-func (m *Member) remember(from Machine, msg Message) {
+// remember updates the memory after a valid message.
+func (m *Member) remember(from Machine, msg Message, wasOpen bool) {
 	// A fact about a member ends when that member speaks, and not when the round begins. A controller that has sent Leave
 	// can be listed in further rounds until it has exited, and would be fenced if those rounds erased its departure.
-	if _, isKnown := m.memory.Away[from]; isKnown && (msg.Kind == Report || msg.Kind == Leave) {
-		delete(m.memory.Away, from)
+	if _, isKnown := m.memory[from]; isKnown && (msg.Kind == Report || msg.Kind == Leave) {
+		delete(m.memory, from)
 		m.isUnsaved = true
 	}
-	isOpen := m.table.isOpen()
-	if isOpen && !m.memory.Trusted {
-		m.memory.Trusted, m.isUnsaved = true, true
-	}
-	switch {
+	switch isOpen := m.table.isOpen() && !m.isSpoiled; {
 	case msg.Kind == Leave:
 		m.learn(from, msg.Holds)
-	case msg.Kind == Down && from == m.self && m.table.members[msg.Target] == nil:
-		m.learn(msg.Target, nil)
-	case isOpen && (msg.Kind == Ready || msg.Kind == Down):
+	case isOpen && !wasOpen:
 		// What others say about a third machine counts only in an open round. Before that, this node may be reading the
-		// report of a member that it has fenced since.
-		for machine, holds := range m.table.away {
-			m.learn(machine, holds)
-		}
+		// report of a member that it has fenced since. From here on, the memory shares the table's sets, so it follows
+		// every claim for a remote node.
+		m.isTrusted, m.isUnsaved = true, true
+		maps.Copy(m.memory, m.table.away)
+	case isOpen && m.table.away[msg.Machine] != nil:
+		m.memory[msg.Machine] = m.table.away[msg.Machine]
+		m.isUnsaved = m.isUnsaved || msg.Kind != Release && msg.Kind != Attach // A bound that is too large is safe.
+	case msg.Kind == Down && from == m.self && !msg.Machine.isRemote():
+		m.learn(msg.Machine, nil)
 	}
 }
 
-func (m *Member) learn(machine Machine, holds []hold.Hold) {
-	if m.memory.Trusted && m.memory.Away.narrow(machine, holds) {
+func (m *Member) learn(machine Machine, list []hold.Hold) {
+	if m.isTrusted {
+		m.memory.narrow(machine, list)
 		m.isUnsaved = true
 	}
 }
 
-// Awaited returns the machines that keep the round from being complete: the members that have not reported, and the
-// absent nodes that nobody has accounted for.
-func (m *Member) Awaited() []Machine {
-	if m.table == nil {
-		return []Machine{m.self}
-	}
-	awaited := m.table.silent()
-	for _, node := range m.nodes {
-		if _, isAway := m.table.away[node]; !isAway && m.table.members[node] == nil {
-			awaited = append(awaited, node)
+// followRemotes keeps the remote nodes attached to which this member is connected.
+func (m *Member) followRemotes(from Machine, msg Message, wasOpen bool) {
+	switch a := m.accounts[msg.Machine]; {
+	case m.table.isOpen() && !wasOpen:
+		for _, machine := range slices.Sorted(maps.Keys(m.accounts)) {
+			if machine.isRemote() {
+				m.Reseal(machine)
+			}
+		}
+	case a == nil || !msg.Machine.isRemote():
+	case msg.Kind == Down:
+		m.Reseal(msg.Machine)
+	case msg.Kind == Attach:
+		if a.isReported, a.tag = false, ""; from == m.self {
+			m.requestSeal(msg.Machine)
 		}
 	}
-	return awaited
 }
 
-// ConfirmQuorum says that the round has had quorum at some time since [Member.Awaited] became empty. It is ignored before
-// that.
+// Introduce records that a cluster node is new. It cannot have been in an open round without a trusted node noticing, so it
+// holds nothing.
+func (m *Member) Introduce(node Machine) {
+	if m.isTrusted && m.table != nil && m.table.holdsOf(node) == nil {
+		j := m.BeginJob(node)
+		m.Succeed(j)
+		m.EndJob(j)
+	}
+}
+
+// Forget drops what this node remembers about a machine, because its ID now has another meaning.
+func (m *Member) Forget(machine Machine) {
+	if _, isKnown := m.memory[machine]; isKnown && !machine.isRemote() {
+		delete(m.memory, machine)
+		m.isUnsaved = true
+	}
+}
+
+// ConfirmQuorum says that the round has had quorum at some time since [Member.IsComplete] became true for the given
+// cluster nodes. It is ignored before that.
 //
 // If the members are a majority, or the cluster has two nodes, the quorum view is enough. If quorum depends on a device or
 // on nodes without a controller, the view may be outdated. The caller must then first prove that the ring still exists,
-// and must begin a new round whenever the device's vote returns.
-func (m *Member) ConfirmQuorum() {
-	if len(m.Awaited()) == 0 {
+// and must call [Member.Restart] whenever that quorum may have been interrupted before the round is open.
+func (m *Member) ConfirmQuorum(nodes []Machine) {
+	if m.IsComplete(nodes) {
 		m.hasQuorum = true
 		m.proceed()
 	}
@@ -195,53 +263,35 @@ func (m *Member) ConfirmQuorum() {
 
 // proceed sends the messages that no longer have to wait.
 func (m *Member) proceed() {
-	if m.table == nil || m.isLeaving {
+	if m.table == nil || m.isLeaving || m.isSpoiled {
 		return
 	}
 	m.announceFencings()
-	// A success from before Ready must not count after it, because the target can gain claims in between.
+	// A success from before Ready must be ignored after it, because the target can gain claims in between.
 	isFencingMember := slices.ContainsFunc(m.jobs, func(j *Job) bool { return m.table.members[j.target] != nil })
 	if m.hasQuorum && !m.isReady && !isFencingMember {
 		m.isReady = true
 		m.send(Message{Kind: Ready})
 	}
+	if m.unstored > 0 && !m.isStoring {
+		m.send(Message{Kind: Stored, Position: m.unstored})
+		m.unstored, m.isStoring, m.isUnsaved = 0, true, true
+	}
 }
 
-// Check returns nil if a claim would be granted now. The DC uses it to hold an order back.
-func (m *Member) Check(c Claim) error {
-	if m.table == nil {
-		return ErrNotOpen
-	}
-	return m.table.check(c)
-}
-
-// Claim handles a claim from the group. Every member must call it for every claim. If the claim is granted and is for this
-// machine, Claim returns the permit for the executor.
-func (m *Member) Claim(c Claim) (hold.Permit, error) {
-	if m.table == nil {
-		return hold.Permit{}, ErrNotOpen
-	}
-	if err := m.table.claim(c); err != nil || c.Machine != m.self {
-		return hold.Permit{}, err
-	}
-	if m.seal == "" {
-		return hold.Permit{}, hold.ErrExpired
-	}
-	return hold.Permit{Seal: m.seal, Position: m.table.position}, nil
-}
-
-// Leave begins this member's departure, which is final. The controller should stay in the group until
-// [Member.HasLeft] is true, or its node will be fenced.
+// Leave ends this member's part for good. The controller should then leave the group through the same connection, so that
+// its departure arrives first.
 func (m *Member) Leave() {
-	m.isLeaving, m.jobs = true, nil
-	m.memory, m.isUnsaved = Memory{}, true
-	m.Reseal()
+	m.Distrust()
+	if m.table != nil && !m.isLeaving {
+		m.send(Message{Kind: Leave, Holds: m.Own(m.self, "")})
+	}
+	m.isLeaving = true
 }
-
-// HasLeft reports whether the group has delivered this member's departure.
-func (m *Member) HasLeft() bool { return m.hasLeft }
 
 func (m *Member) send(msg Message) {
-	msg.Round = m.table.round
-	m.out.Send = append(m.out.Send, msg)
+	if !m.isLeaving {
+		msg.Round = m.table.round
+		m.out.Send = append(m.out.Send, msg)
+	}
 }

@@ -4,117 +4,152 @@
 package roll
 
 import (
-	"errors"
-	"fmt"
-	"maps"
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/lrmd/hold"
-)
-
-// These errors say why a claim is refused.
-var (
-	ErrNotOpen = errors.New("the cluster has not accounted for every node yet")
-	ErrAbsent  = errors.New("the node is not a member, or is leaving")
-	ErrHeld    = errors.New("the resource may still be active elsewhere")
 )
 
 // A table is a pure function of the messages and claims that have been delivered in a round.
 type table struct {
 	round   Round
 	members map[Machine]*entry
-	away    Away // never lists a member
-	// position is the number of claims that have been granted.
+	away    bounds // never lists a member
+	links   map[Machine]link
+	// position counts the granted claims and the attachments.
 	position hold.Position
+	// silent and unready count the members that have not sent Report and Ready.
+	silent, unready int
 }
 
 // An entry is what a table knows about one member.
 type entry struct {
 	hasReported, isReady, hasLeft bool
-	// holds maps each hold to the position of its latest claim that the member's reports do not cover, or to 0.
-	holds map[hold.Hold]hold.Position
+	holds                         holds
+	stored                        hold.Position
+}
+
+// A link says which member speaks for a remote node.
+type link struct {
+	holder      Machine
+	hasReported bool
+	attachedAt  hold.Position
+	usedAt      hold.Position // the latest attachment or claim
 }
 
 func newTable(round Round, members []Machine) *table {
-	t := &table{round: round, members: map[Machine]*entry{}, away: Away{}}
+	t := &table{round: round, members: map[Machine]*entry{}, away: bounds{}, links: map[Machine]link{}}
 	for _, m := range members {
-		t.members[m] = &entry{holds: map[hold.Hold]hold.Position{}}
+		t.members[m] = &entry{holds: holds{}}
 	}
+	t.silent, t.unready = len(t.members), len(t.members)
 	return t
 }
 
-// apply adds a message to the table, and reports whether the message counts.
+func (t *table) isOpen() bool { return t.unready == 0 }
+
+// apply adds a message to the table, and reports whether the message is valid.
 func (t *table) apply(from Machine, m Message) bool {
 	e := t.members[from]
-	if m.Round != t.round || e == nil || e.hasLeft {
+	switch {
+	case m.Round != t.round && m.Kind != Leave, e == nil, e.hasLeft:
 		return false
+	case m.Machine.isRemote():
+		// Before the round is open, a node that is about to be fenced may still be activating resources on a remote node.
+		return t.isOpen() && t.applyToRemote(from, m)
 	}
 	switch m.Kind {
 	case Report:
-		e.hasReported = true
-		maps.DeleteFunc(e.holds, func(_ hold.Hold, claimed hold.Position) bool { return claimed <= m.Position })
-		e.add(m.Holds)
-		for machine, holds := range m.Away {
-			t.accountFor(machine, holds)
+		if !e.hasReported {
+			e.hasReported, t.silent = true, t.silent-1
 		}
-	case Ready:
-		e.isReady = e.hasReported
-	case Found:
-		e.add(m.Holds)
-	case Release:
-		for _, h := range m.Holds {
-			if e.holds[h] <= m.Position {
-				delete(e.holds, h)
+		e.holds.release(e.holds.list(), 0)
+		e.holds.add(m.Holds)
+		for machine, list := range m.Away {
+			if !t.isOpen() {
+				t.accountFor(machine, list)
 			}
 		}
+	case Ready:
+		if e.hasReported && !e.isReady {
+			e.isReady, t.unready = true, t.unready-1
+		}
+	case Found:
+		e.holds.add(m.Holds)
+	case Release:
+		e.holds.release(m.Holds, m.Position)
 	case Leave:
-		e.hasLeft = true
-		clear(e.holds)
-		e.add(m.Holds)
+		e.hasLeft, e.holds = true, holdsOf(m.Holds)
 	case Down:
-		t.accountFor(m.Target, nil)
+		return t.accountFor(m.Machine, nil)
+	case Stored:
+		e.stored = m.Position
+	case Restart:
 	default:
 		return false
 	}
 	return true
 }
 
-func (e *entry) add(holds []hold.Hold) {
-	for _, h := range holds {
-		if _, ok := e.holds[h]; !ok {
-			e.holds[h] = 0
-		}
+// accountFor records a fact about a machine unless it is a member, which speaks for itself.
+func (t *table) accountFor(machine Machine, list []hold.Hold) bool {
+	if t.members[machine] != nil {
+		return false
 	}
+	t.away.narrow(machine, list)
+	return true
 }
 
-// accountFor records a fact about an absent machine. A member speaks for itself.
-func (t *table) accountFor(machine Machine, holds []hold.Hold) {
-	if t.members[machine] == nil {
-		t.away.narrow(machine, holds)
+// applyToRemote adds a message about a remote node. Its holder seals the executor only after Attach has been delivered, so
+// the report covers all earlier claims.
+func (t *table) applyToRemote(from Machine, m Message) bool {
+	l := t.links[m.Machine]
+	switch {
+	case m.Kind == Attach:
+		t.position++
+		l = link{holder: from, attachedAt: t.position, usedAt: t.position}
+	case m.Kind == Down && l.usedAt <= m.Position:
+		l, t.away[m.Machine] = link{usedAt: l.usedAt}, holds{}
+	case from != l.holder:
+		return false
+	case m.Kind == Report && m.Position == l.attachedAt && !l.hasReported:
+		l.hasReported, t.away[m.Machine] = true, holdsOf(m.Holds)
+	case m.Kind == Found && l.hasReported:
+		t.away[m.Machine].add(m.Holds)
+	case m.Kind == Release && l.hasReported:
+		t.away[m.Machine].release(m.Holds, m.Position)
+	default:
+		return false
 	}
+	t.links[m.Machine] = l
+	return true
 }
 
-// narrow records that a machine holds no more than the given holds, and reports whether that is news. Every fact is an
-// upper bound, so two facts leave only the holds that both of them list.
-func (a Away) narrow(machine Machine, holds []hold.Hold) bool {
-	former, isKnown := a[machine]
-	if isKnown {
-		listed := map[hold.Hold]bool{}
-		for _, h := range holds {
-			listed[h] = true
-		}
-		holds = slices.DeleteFunc(slices.Clone(former), func(h hold.Hold) bool { return !listed[h] })
+// holdsOf returns the most that a machine can hold, or nil if it is not accounted for.
+func (t *table) holdsOf(machine Machine) holds {
+	if e := t.members[machine]; e != nil && (e.hasReported || e.hasLeft) {
+		return e.holds
 	}
-	a[machine] = holds
-	return !isKnown || len(holds) < len(former)
+	return t.away[machine]
 }
 
-// membersWhere returns the sorted members whose entries meet a condition.
-func (t *table) membersWhere(meets func(*entry) bool) []Machine {
-	var list []Machine
+// isPresent reports whether a member can run operations on a machine.
+func (t *table) isPresent(machine Machine) bool {
+	if l := t.links[machine]; l.hasReported {
+		machine = l.holder
+	}
+	e := t.members[machine]
+	return e != nil && !e.hasLeft
+}
+
+// holders returns the sorted machines that count toward the limit of a hold.
+func (t *table) holders(h hold.Hold, ignoresAbsent bool) (list []Machine) {
 	for machine, e := range t.members {
-		if meets(e) {
+		if e.holds.competesFor(h) {
+			list = append(list, machine)
+		}
+	}
+	for machine, s := range t.away {
+		if !ignoresAbsent && s.competesFor(h) {
 			list = append(list, machine)
 		}
 	}
@@ -122,32 +157,17 @@ func (t *table) membersWhere(meets func(*entry) bool) []Machine {
 	return list
 }
 
-// silent returns the members that have not reported.
-func (t *table) silent() []Machine {
-	return t.membersWhere(func(e *entry) bool { return !e.hasReported })
-}
-
-func (t *table) isOpen() bool {
-	return len(t.membersWhere(func(e *entry) bool { return !e.isReady })) == 0
-}
-
-// check returns nil if a claim would be granted.
+// check returns nil if the table has room for a claim.
 func (t *table) check(c Claim) error {
-	switch e := t.members[c.Machine]; {
-	case c.Round != t.round, !c.IgnoresAbsent && !t.isOpen(), len(t.silent()) > 0:
+	switch {
+	case c.Round != t.round, !c.IgnoresAbsent && !t.isOpen(), t.silent > 0:
 		return ErrNotOpen
-	case e == nil || e.hasLeft:
+	case !t.isPresent(c.Machine), c.Hold.Role == hold.Outgoing && !t.isPresent(c.Peer):
 		return ErrAbsent
 	}
-	others := t.membersWhere(func(e *entry) bool { return e != t.members[c.Machine] && e.competesFor(c.Hold) })
-	for machine, holds := range t.away {
-		if !c.IgnoresAbsent && slices.ContainsFunc(holds, func(h hold.Hold) bool { return compete(h, c.Hold) }) {
-			others = append(others, machine)
-		}
-	}
+	others := slices.DeleteFunc(t.holders(c.Hold, c.IgnoresAbsent), func(m Machine) bool { return m == c.Machine || m == c.Peer })
 	if len(others) >= c.Limit {
-		slices.Sort(others)
-		return fmt.Errorf("%w: %s is held by %v, and its limit is %d", ErrHeld, c.Hold.Resource, others, c.Limit)
+		return &HeldError{By: others}
 	}
 	return nil
 }
@@ -157,27 +177,34 @@ func (t *table) claim(c Claim) error {
 	if err := t.check(c); err != nil {
 		return err
 	}
+	if c.Hold.Role == hold.Outgoing && !t.holdsOf(c.Peer).has(hold.Hold{Resource: c.Hold.Resource}) {
+		return ErrUnpinned
+	}
 	t.position++
-	t.members[c.Machine].holds[c.Hold] = t.position
+	t.holdsOf(c.Machine)[c.Hold] = t.position
+	for _, remote := range c.remotes() {
+		l := t.links[remote]
+		l.usedAt = t.position
+		t.links[remote] = l
+	}
 	return nil
 }
 
-func (e *entry) competesFor(wanted hold.Hold) bool {
-	if _, ok := e.holds[wanted]; ok || !wanted.Promoted {
-		return ok
+// remotes returns the remote nodes on which a claim can make its resource active.
+func (c Claim) remotes() []Machine {
+	list := []Machine{c.Machine}
+	if c.Hold.Role == hold.Outgoing {
+		list = append(list, c.Peer)
 	}
-	for h := range e.holds {
-		if compete(h, wanted) {
-			return true
-		}
-	}
-	return false
+	return slices.DeleteFunc(list, func(m Machine) bool { return !m.isRemote() })
 }
 
-// compete reports whether two holds count toward the same limit. The instances db:0 and db:1 of a unique clone may
-// each run once, but they share the clone's promoted-max.
-func compete(a, b hold.Hold) bool {
-	cloneOfA, _, _ := strings.Cut(a.Resource, ":")
-	cloneOfB, _, _ := strings.Cut(b.Resource, ":")
-	return a == b || a.Promoted && b.Promoted && cloneOfA == cloneOfB
+// isStored reports whether all members have saved the claims up to a position.
+func (t *table) isStored(p hold.Position) bool {
+	for _, e := range t.members {
+		if e.stored < p {
+			return false
+		}
+	}
+	return true
 }

@@ -1,0 +1,195 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+// Package terms keeps track of the promises on which watchdog and SBD fencing rest (ADR 47). Those methods get no answer
+// from their target, so they need the target's word that it will reset itself.
+//
+// Only a node announces its own terms. It records on disk whom it is about to tell, and honors those terms until each such
+// node has stored weaker ones or has forgotten them. Every stored copy is therefore safe, however old it is.
+//
+// The package is pure, and not safe for concurrent use.
+package terms
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+)
+
+// Terms are what a node promises for as long as it holds a resource. The zero value promises nothing.
+type Terms struct {
+	// Watchdog is the timeout of the node's watchdog, or 0. The node feeds it only under a lease of at most Lease.
+	Watchdog time.Duration `json:",omitzero"`
+	Lease    time.Duration `json:",omitzero"`
+	// SBD is set if the node obeys the poison pills in its slot.
+	SBD bool `json:",omitzero"`
+}
+
+// And returns the weakest terms that imply both t and o.
+func (t Terms) And(o Terms) Terms {
+	least := func(a, b time.Duration) time.Duration { return min(cmp.Or(a, b), cmp.Or(b, a)) }
+	return Terms{Watchdog: least(t.Watchdog, o.Watchdog), Lease: least(t.Lease, o.Lease), SBD: t.SBD || o.SBD}
+}
+
+// A File is what a node keeps on disk. Both maps are keyed by the lowercase names of nodes.
+type File struct {
+	Heard map[string]Terms `json:",omitempty"` // the terms of other nodes
+	Told  map[string]Terms `json:",omitempty"` // the strongest of this node's terms that each other node may have stored
+}
+
+// A Kind is the type of a [Message].
+type Kind uint8
+
+// These are the kinds of message.
+const (
+	// Announce gives the sender's Terms to the nodes in To.
+	Announce Kind = iota + 1
+	// Stored tells the node in To that the announcement with the given ID is on the sender's disk.
+	Stored
+	// Forgot says that the sender has erased the terms of all nodes, and stores no more until it has restarted.
+	Forgot
+)
+
+// A Message is sent to all controllers.
+type Message struct {
+	Kind  Kind
+	To    []string
+	ID    string
+	Terms Terms
+}
+
+// Output lists what the caller must do.
+type Output struct {
+	// Save replaces the file if it is not nil. The caller reports the end of that write with [Book.OnSaved].
+	Save *File
+	Send []Message
+}
+
+// A Book is one node's record of terms. Call [Book.Take] after each of its other methods.
+type Book struct {
+	self  string
+	newID func() string
+	file  File
+
+	offer   Message  // the latest announcement; its ID is empty if a new one is needed
+	members []string // the other members of the current round
+
+	isUnsaved, isSaving bool
+	hasFailed           bool      // the last write has failed
+	afterSave           []Message // wait for the next write
+	afterSaving         []Message // wait for the write in progress
+	hasForgotten        bool
+	out                 Output
+}
+
+// New returns the book of the named node.
+func New(self string, saved File, newID func() string) *Book {
+	b := &Book{self: self, newID: newID, file: File{Heard: map[string]Terms{}, Told: map[string]Terms{}}}
+	maps.Copy(b.file.Heard, saved.Heard)
+	maps.Copy(b.file.Told, saved.Told)
+	return b
+}
+
+// Of returns the terms of another node.
+func (b *Book) Of(node string) Terms { return b.file.Heard[node] }
+
+// Owed returns the terms that this node must honor. The function reports whether a node belongs to the cluster.
+func (b *Book) Owed(isNode func(name string) bool) (owed Terms) {
+	for name, t := range b.file.Told {
+		if isNode(name) {
+			owed = owed.And(t)
+		}
+	}
+	return owed
+}
+
+// Enter names the other members of a new round, which get this node's terms with the next [Book.Offer].
+func (b *Book) Enter(members []string) { b.members, b.offer.ID = members, "" }
+
+// Offer announces this node's terms if they or the members have changed. The node must already honor them.
+func (b *Book) Offer(t Terms) {
+	if len(b.members) == 0 || b.offer.ID != "" && b.offer.Terms == t {
+		return
+	}
+	b.offer = Message{Kind: Announce, To: b.members, ID: b.newID(), Terms: t}
+	for _, name := range b.members {
+		b.set(b.file.Told, name, b.file.Told[name].And(t))
+	}
+	// An announcement that waits for the disk must not follow this one.
+	isAnnouncement := func(m Message) bool { return m.Kind == Announce }
+	b.afterSave, b.afterSaving = slices.DeleteFunc(b.afterSave, isAnnouncement), slices.DeleteFunc(b.afterSaving, isAnnouncement)
+	if t == (Terms{}) {
+		b.out.Send = append(b.out.Send, b.offer)
+	} else {
+		b.sendAfterSave(b.offer)
+	}
+}
+
+// Deliver handles a message from the named node.
+func (b *Book) Deliver(from string, m Message) {
+	switch isAddressed := slices.Contains(m.To, b.self); {
+	case m.Kind == Announce && isAddressed && !b.hasForgotten:
+		b.set(b.file.Heard, from, m.Terms)
+		b.sendAfterSave(Message{Kind: Stored, To: []string{from}, ID: m.ID})
+	case m.Kind == Stored && isAddressed && m.ID == b.offer.ID:
+		b.set(b.file.Told, from, b.offer.Terms)
+	case m.Kind == Forgot:
+		b.set(b.file.Told, from, Terms{})
+	}
+}
+
+// ForgetAll erases the terms of all other nodes, so that they can weaken them while this node is away.
+func (b *Book) ForgetAll() {
+	if !b.hasForgotten {
+		b.hasForgotten, b.isUnsaved = true, b.isUnsaved || len(b.file.Heard) > 0
+		clear(b.file.Heard)
+		b.sendAfterSave(Message{Kind: Forgot})
+	}
+}
+
+// IsBusy reports whether a write is in progress or due.
+func (b *Book) IsBusy() bool { return b.isUnsaved || b.isSaving }
+
+func (b *Book) set(m map[string]Terms, name string, t Terms) {
+	b.isUnsaved = b.isUnsaved || m[name] != t
+	if m[name] = t; t == (Terms{}) {
+		delete(m, name)
+	}
+}
+
+func (b *Book) sendAfterSave(m Message) {
+	switch {
+	case b.isUnsaved:
+		// Only the latest answer to a node matters, which limits the list while the disk hangs.
+		b.afterSave = append(slices.DeleteFunc(b.afterSave, func(o Message) bool { return o.Kind == m.Kind && slices.Equal(o.To, m.To) }), m)
+	case b.isSaving:
+		b.afterSaving = append(b.afterSaving, m)
+	default:
+		b.out.Send = append(b.out.Send, m)
+	}
+}
+
+// OnSaved handles the end of a write. After a failure, the caller must call [Book.Retry] later.
+func (b *Book) OnSaved(ok bool) {
+	if b.isSaving, b.hasFailed = false, !ok; ok {
+		b.out.Send = append(b.out.Send, b.afterSaving...)
+	} else {
+		b.isUnsaved, b.afterSave = true, append(b.afterSaving, b.afterSave...)
+	}
+	b.afterSaving = nil
+}
+
+// Retry repeats a write that has failed.
+func (b *Book) Retry() { b.hasFailed = false }
+
+// Take returns the pending output.
+func (b *Book) Take() Output {
+	out := b.out
+	if b.isUnsaved && !b.isSaving && !b.hasFailed {
+		out.Save = &File{Heard: maps.Clone(b.file.Heard), Told: maps.Clone(b.file.Told)}
+		b.isUnsaved, b.isSaving, b.afterSaving, b.afterSave = false, true, b.afterSave, nil
+	}
+	b.out = Output{}
+	return out
+}
