@@ -166,10 +166,11 @@ func (m *Member) change(machine Machine, resource string, alter func()) {
 }
 
 // Pin returns the permit with which an executor expects a live migration from the named node, or with which it stops
-// expecting one if the name is empty.
+// expecting one if the name is empty. For a remote node, it fails until this member's report has been delivered. Before that,
+// another member may have attached the node and begun a migration that this member has yet to read about.
 func (m *Member) Pin(machine Machine, resource, source string) (p hold.Permit, err error) {
 	a := m.accounts[machine]
-	if a == nil || !a.isReported {
+	if a == nil || !a.isReported || m.table.speakerFor(machine) != m.self {
 		return p, ErrAbsent
 	}
 	var adds []hold.Hold

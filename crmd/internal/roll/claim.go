@@ -27,11 +27,11 @@ func (m *Member) Check(c Claim) error {
 
 // Claim handles a claim from the group. Every member must call it for every claim. The result is nil for both values if the
 // claim is granted and another member speaks for its machine. The caller must use a grant or pass it to [Member.Decline].
-func (m *Member) Claim(c Claim) (*Grant, error) {
+func (m *Member) Claim(from Machine, c Claim) (*Grant, error) {
 	if m.table == nil {
 		return nil, ErrNotOpen
 	}
-	if err := m.table.claim(c); err != nil {
+	if err := m.table.claim(from, c); err != nil {
 		return nil, err
 	}
 	g := &Grant{claim: c, account: m.accounts[c.Machine], table: m.table}

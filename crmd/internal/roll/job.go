@@ -20,7 +20,7 @@ func (j *Job) IsStale() bool { return j.isStale }
 // Ready until [Member.EndJob].
 func (m *Member) BeginJob(target Machine) *Job {
 	// Only a trusted node sees every claim for a remote node.
-	j := &Job{target: target, isStale: m.isLeaving || target.isRemote() && !m.isTrusted}
+	j := &Job{target: target, isStale: m.isInDoubt || target.isRemote() && !m.isTrusted}
 	m.jobs = append(m.jobs, j)
 	return j
 }

@@ -45,11 +45,13 @@ type Member struct {
 	self     Machine
 	process  string
 	seals    int
+	rounds   hold.Position // counts the rounds that this member has entered
 	accounts map[Machine]*account
 	jobs     []*Job
 
 	isTrusted bool
 	memory    bounds
+	isInDoubt bool // from Distrust until Restart
 	isLeaving bool
 
 	roundState
@@ -99,10 +101,11 @@ func (m *Member) Enter(round Round, members []Machine, isUnbroken bool) {
 	if m.isLeaving || !m.IsSealed() {
 		return
 	}
-	m.table, m.declared = newTable(round, members), map[Machine]bool{}
+	m.table, m.declared, m.isSpoiled = newTable(round, members), map[Machine]bool{}, m.isInDoubt
+	m.rounds++
 	own := m.accounts[m.self]
 	own.isReported = true
-	m.send(Message{Kind: Report, Machine: m.self, Holds: own.bound("").list(), Away: m.memory.export()})
+	m.send(Message{Kind: Report, Machine: m.self, Holds: own.bound("").list(), Position: m.rounds, Away: m.memory.export()})
 	m.proceed()
 }
 
@@ -124,19 +127,25 @@ func (m *Member) endRound(isUnbroken bool) {
 	}
 }
 
-// Distrust erases the memory, because this node may have been fenced without a reset. The member takes no further part in
-// its round, so the caller must call [Member.Restart] when that doubt has ended.
+// Distrust erases the memory, because this node may have been fenced without a reset. The member then only reports, in
+// this round and in later ones, until the caller ends the doubt with [Member.Restart].
 func (m *Member) Distrust() {
 	m.isUnsaved = m.isUnsaved || m.isTrusted
-	m.isTrusted, m.memory, m.isSpoiled = false, bounds{}, true
+	m.isTrusted, m.memory, m.isInDoubt, m.isSpoiled = false, bounds{}, true, true
 	m.outdateJobs(func(*Job) bool { return true })
 }
 
 // IsSpoiled reports whether this member waits for the next round.
 func (m *Member) IsSpoiled() bool { return m.isSpoiled }
 
-// Restart asks all members to begin a new round.
+// Restart asks all members to begin a new round. It ends the doubt of [Member.Distrust], so a node that needs a lease must
+// have one.
 func (m *Member) Restart() {
+	m.isInDoubt = m.isLeaving
+	m.abandonRound()
+}
+
+func (m *Member) abandonRound() {
 	if m.table != nil && !m.isRestarting {
 		m.isSpoiled, m.isRestarting = true, true
 		m.send(Message{Kind: Restart})
@@ -156,13 +165,16 @@ func (m *Member) Deliver(from Machine, msg Message) bool {
 		n, _ := strconv.Atoi(count) // The first round has no count.
 		m.Enter(Round(fmt.Sprintf("%s+%d", name, n+1)), slices.Collect(maps.Keys(m.table.members)), false)
 		return true
+	case isOwn && isValid && msg.Kind == Report && msg.Machine == m.self && msg.Position != m.rounds:
+		// The report was meant for an earlier round of the same name, and so may be the messages that follow it.
+		m.abandonRound()
 	case isOwn && msg.Kind == Down:
 		m.onOwnDown(msg.Machine, isValid)
 	case isOwn && msg.Kind == Stored:
 		m.isStoring = false
 	}
 	if isValid {
-		m.checkAccusation(from, msg, wasOpen)
+		m.checkAccusation(from, msg)
 		m.remember(from, msg, wasOpen)
 		m.followRemotes(from, msg, wasOpen)
 	}
@@ -170,9 +182,10 @@ func (m *Member) Deliver(from Machine, msg Message) bool {
 	return isValid
 }
 
-// checkAccusation asserts invariant (b).
-func (m *Member) checkAccusation(from Machine, msg Message, wasOpen bool) {
-	if _, isAccused := msg.Away[m.self]; isAccused && m.isTrusted && !wasOpen {
+// checkAccusation asserts invariant (b). This node cannot have become trusted since the sender reported, because a round
+// delivers nothing that was sent after the next round began.
+func (m *Member) checkAccusation(from Machine, msg Message) {
+	if _, isAccused := msg.Away[m.self]; isAccused && m.isTrusted {
 		m.out.Accuser = from
 		m.Distrust()
 		m.Restart()
@@ -231,9 +244,9 @@ func (m *Member) followRemotes(from Machine, msg Message, wasOpen bool) {
 }
 
 // Introduce records that a cluster node is new. It cannot have been in an open round without a trusted node noticing, so it
-// holds nothing.
+// holds nothing. The node must have been added while this controller ran, and must not have been in any of its rounds since.
 func (m *Member) Introduce(node Machine) {
-	if m.isTrusted && m.table != nil && m.table.holdsOf(node) == nil {
+	if m.isTrusted && m.memory[node] == nil && m.table != nil && m.table.holdsOf(node) == nil {
 		j := m.BeginJob(node)
 		m.Succeed(j)
 		m.EndJob(j)

@@ -29,8 +29,8 @@ func (m Machine) RemoteName() string {
 
 func (m Machine) isRemote() bool { return m.RemoteName() != "" }
 
-// A Round is the name of a round, on which all members agree. A name may recur only if all of its members have been in
-// every round in between. None of those rounds can have opened while a message with that name was under way.
+// A Round is the name of a round, on which all members agree. A name may recur only for the same controller processes, and
+// only if all of them have been members of every round in between.
 type Round string
 
 // Away maps each machine that is accounted for, and is not a member, to the most that it can hold. A cluster node without
@@ -43,8 +43,8 @@ type Kind uint8
 // These are the kinds of message. Each comment names the fields that the kind uses. In Report, Found and Release, Machine
 // is the sender or a remote node that the sender has attached.
 const (
-	// Report lists all Holds of Machine. A member adds the machines that it knows to be Away. The report for a remote node
-	// has the Position of its Attach.
+	// Report lists all Holds of Machine. A member adds the machines that it knows to be Away. The Position of a member's
+	// report counts the rounds that it has entered, and the report for a remote node has the Position of its Attach.
 	Report Kind = iota + 1
 	// Ready says that the sender has quorum, and that every cluster node is accounted for.
 	Ready
@@ -86,8 +86,8 @@ type Claim struct {
 	// Limit is the number of machines that may have the hold. For a promotion, all instances of a clone count together.
 	// All members must reach the same verdict, so they use this value instead of their own configuration.
 	Limit int
-	// Peer is the other end of a live migration, whose hold does not count. The target must have pinned the resource before
-	// the source claims its outgoing hold.
+	// Peer is the other end of a live migration, whose hold does not count. The source's outgoing hold is claimed by the
+	// member that speaks for the target, after the target's executor has pinned the resource.
 	Peer Machine `codec:",omitempty"`
 	// IgnoresAbsent is set for a resource that does not require fencing. Only the holds of members count then, and the
 	// round need not be open.

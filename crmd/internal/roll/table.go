@@ -56,21 +56,18 @@ func (t *table) apply(from Machine, m Message) bool {
 	case m.Machine.isRemote():
 		// Before the round is open, a node that is about to be fenced may still be activating resources on a remote node.
 		return t.isOpen() && t.applyToRemote(from, m)
+	case m.Kind != Leave && e.hasReported == (m.Kind == Report):
+		// A member begins each round with one report. Whatever precedes it was meant for an earlier round of the same name.
+		return false
 	}
 	switch m.Kind {
 	case Report:
-		if !e.hasReported {
-			e.hasReported, t.silent = true, t.silent-1
-		}
-		e.holds.release(e.holds.list(), 0)
-		e.holds.add(m.Holds)
+		e.hasReported, e.holds, t.silent = true, holdsOf(m.Holds), t.silent-1
 		for machine, list := range m.Away {
-			if !t.isOpen() {
-				t.accountFor(machine, list)
-			}
+			t.accountFor(machine, list)
 		}
 	case Ready:
-		if e.hasReported && !e.isReady {
+		if !e.isReady {
 			e.isReady, t.unready = true, t.unready-1
 		}
 	case Found:
@@ -132,12 +129,17 @@ func (t *table) holdsOf(machine Machine) holds {
 	return t.away[machine]
 }
 
+// speakerFor returns the member that has attached a remote node and reported for it, and otherwise the machine itself.
+func (t *table) speakerFor(machine Machine) Machine {
+	if l := t.links[machine]; l.hasReported {
+		return l.holder
+	}
+	return machine
+}
+
 // isPresent reports whether a member can run operations on a machine.
 func (t *table) isPresent(machine Machine) bool {
-	if l := t.links[machine]; l.hasReported {
-		machine = l.holder
-	}
-	e := t.members[machine]
+	e := t.members[t.speakerFor(machine)]
 	return e != nil && !e.hasLeft
 }
 
@@ -173,11 +175,12 @@ func (t *table) check(c Claim) error {
 }
 
 // claim adds a claim to the table if it is granted.
-func (t *table) claim(c Claim) error {
+func (t *table) claim(from Machine, c Claim) error {
 	if err := t.check(c); err != nil {
 		return err
 	}
-	if c.Hold.Role == hold.Outgoing && !t.holdsOf(c.Peer).has(hold.Hold{Resource: c.Hold.Resource}) {
+	// Only the sender knows that its claim is under way, so any other member that speaks for the target may have unpinned it.
+	if c.Hold.Role == hold.Outgoing && (from != t.speakerFor(c.Peer) || !t.holdsOf(c.Peer).has(hold.Hold{Resource: c.Hold.Resource})) {
 		return ErrUnpinned
 	}
 	t.position++

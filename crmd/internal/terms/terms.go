@@ -43,7 +43,8 @@ type Kind uint8
 
 // These are the kinds of message.
 const (
-	// Announce gives the sender's Terms to the nodes in To.
+	// Announce gives the sender's Terms to the nodes in To. It is valid only in its Round, because a node that has sent
+	// Forgot and restarted would otherwise store terms that are no longer owed to it.
 	Announce Kind = iota + 1
 	// Stored tells the node in To that the announcement with the given ID is on the sender's disk.
 	Stored
@@ -54,6 +55,7 @@ const (
 // A Message is sent to all controllers.
 type Message struct {
 	Kind  Kind
+	Round string
 	To    []string
 	ID    string
 	Terms Terms
@@ -72,6 +74,7 @@ type Book struct {
 	newID func() string
 	file  File
 
+	round   string
 	offer   Message  // the latest announcement; its ID is empty if a new one is needed
 	members []string // the other members of the current round
 
@@ -83,7 +86,8 @@ type Book struct {
 	out                 Output
 }
 
-// New returns the book of the named node.
+// New returns the book of the named node. The caller must have synced the file, because a former controller may have died
+// in the middle of a write.
 func New(self string, saved File, newID func() string) *Book {
 	b := &Book{self: self, newID: newID, file: File{Heard: map[string]Terms{}, Told: map[string]Terms{}}}
 	maps.Copy(b.file.Heard, saved.Heard)
@@ -104,15 +108,18 @@ func (b *Book) Owed(isNode func(name string) bool) (owed Terms) {
 	return owed
 }
 
-// Enter names the other members of a new round, which get this node's terms with the next [Book.Offer].
-func (b *Book) Enter(members []string) { b.members, b.offer.ID = members, "" }
+// Enter names the current round and its other members, which get this node's terms with the next [Book.Offer]. The name
+// must change when a controller restarts. Call Enter as soon as the round begins, and again if the members are known later.
+func (b *Book) Enter(round string, members []string) {
+	b.round, b.members, b.offer.ID = round, members, ""
+}
 
 // Offer announces this node's terms if they or the members have changed. The node must already honor them.
 func (b *Book) Offer(t Terms) {
 	if len(b.members) == 0 || b.offer.ID != "" && b.offer.Terms == t {
 		return
 	}
-	b.offer = Message{Kind: Announce, To: b.members, ID: b.newID(), Terms: t}
+	b.offer = Message{Kind: Announce, Round: b.round, To: b.members, ID: b.newID(), Terms: t}
 	for _, name := range b.members {
 		b.set(b.file.Told, name, b.file.Told[name].And(t))
 	}
@@ -129,13 +136,15 @@ func (b *Book) Offer(t Terms) {
 // Deliver handles a message from the named node.
 func (b *Book) Deliver(from string, m Message) {
 	switch isAddressed := slices.Contains(m.To, b.self); {
-	case m.Kind == Announce && isAddressed && !b.hasForgotten:
+	case m.Kind == Announce && isAddressed && m.Round == b.round && !b.hasForgotten:
 		b.set(b.file.Heard, from, m.Terms)
 		b.sendAfterSave(Message{Kind: Stored, To: []string{from}, ID: m.ID})
 	case m.Kind == Stored && isAddressed && m.ID == b.offer.ID:
 		b.set(b.file.Told, from, b.offer.Terms)
 	case m.Kind == Forgot:
 		b.set(b.file.Told, from, Terms{})
+		// The node would never answer a further announcement, so this node would owe it those terms for good.
+		b.members = slices.DeleteFunc(slices.Clone(b.members), func(name string) bool { return name == from })
 	}
 }
 
