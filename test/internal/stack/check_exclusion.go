@@ -8,6 +8,9 @@ package stack
 
 // checkStart checks that an instance may start on a machine.
 func (w *world) checkStart(m *machine, r *resource, instance string) {
+	if s := m.services[instance]; s != nil && w.saboteur != nil {
+		s.forgotten = true // The saboteur may start a running service again, with parameters that have changed since.
+	}
 	w.checkDisks(m, instance)
 	w.noteTakeover(m, instance, false)
 	w.checkInstanceLimit(m, instance, r.maxInstances(), "started", func(*service) bool { return true })

@@ -83,4 +83,4 @@ func (w *world) checkStopLogged(m *machine, s *service) {
 }
 
 // owesLog reports whether the log must name causes. Unlike the rest of G3, that applies for as long as G4 does.
-func (w *world) owesLog() bool { return w.isPromised("G4") && w.cfg.checks("G3") }
+func (w *world) owesLog() bool { return w.isPromised("G4") && w.checks("G3") }

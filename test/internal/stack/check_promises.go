@@ -4,6 +4,7 @@
 package stack
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -45,7 +46,7 @@ type promise struct {
 	mostFaults int // the highest number of faults in any episode
 	// isAssumptionBroken is set once a device has falsely reported a fencing, or most nodes have lost their disks.
 	isAssumptionBroken bool
-	waived             map[string]bool // the guarantees that the run has violated while they did not apply
+	waived             map[string]*Failure // the first violation of each guarantee while it did not apply
 }
 
 // An episode is the time since the cluster was last whole and at rest.
@@ -59,7 +60,7 @@ type episode struct {
 func (w *world) isPromised(guarantee string) bool {
 	p, class := &w.promise, w.cfg.class()
 	switch {
-	case class == unprotectedClass || p.isAssumptionBroken:
+	case w.isNothingPromised():
 		return false
 	case guarantee == "G3":
 		return p.faults == 0 || p.faults == 1 && p.commands <= 1
@@ -71,15 +72,20 @@ func (w *world) isPromised(guarantee string) bool {
 	return p.mostFaults <= 2 // The damage of a third fault might show only in a later episode.
 }
 
+func (w *world) isNothingPromised() bool {
+	return w.cfg.class() == unprotectedClass || w.promise.isAssumptionBroken
+}
+
 // waives is called for each violation. It reports whether the run may go on, because the guarantee does not apply.
-func (w *world) waives(checker string) bool {
+func (w *world) waives(f *Failure) bool {
+	checker := f.Checker
 	if w.cfg.isPinned() || !strings.HasPrefix(checker, "G") || w.isPromised(checker) {
 		return false
 	}
 	if w.promise.waived == nil {
-		w.promise.waived = map[string]bool{}
+		w.promise.waived = map[string]*Failure{}
 	}
-	w.promise.waived[checker] = true
+	w.promise.waived[checker] = cmp.Or(w.promise.waived[checker], f)
 	return true
 }
 
@@ -101,6 +107,7 @@ func (w *world) countStep(l Line) {
 		p.faults++
 	}
 	switch {
+	case l.Verb == "sabotage": // G1 and G2 must hold under any amount of it.
 	case slices.Contains(commandVerbs, l.Verb), l.Verb == "cold-start" && l.has("orderly"):
 		p.commands++
 	case l.Verb == "power-off":

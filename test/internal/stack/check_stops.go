@@ -6,6 +6,7 @@ package stack
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib/document"
@@ -122,7 +123,7 @@ func (w *world) beforeStep(l Line) {
 	w.addToScope(l)
 	rc := &w.recovery
 	harmless := slices.Contains([]string{"write", "refresh", "cleanup", "clear-history", "step-clock"}, l.Verb)
-	rc.isDisturbed = rc.isDisturbed || !harmless && !slices.Contains(changes, l.Verb)
+	rc.isDisturbed = rc.isDisturbed || !harmless && !slices.Contains(strings.Fields(changeVerbs), l.Verb)
 	rc.wasUnmanaged = rc.wasUnmanaged || l.Verb == "maintenance" || l.Verb == "unmanage"
 	if l.Verb == "kill" && !l.has("for") {
 		m, d := w.pickDaemon(l)
@@ -145,7 +146,7 @@ func (w *world) isAtRest() bool {
 	holdsUp := func(r *agentRun) bool {
 		return r.began <= rc.causeAt || r.op.Agent.IsConnection() && r.op.Interval == 0
 	}
-	return rc.settled && w.isQuietFor(restTime) &&
+	return (rc.settled || w.saboteur != nil) && w.isQuietFor(restTime) &&
 		!slices.ContainsFunc(w.machines, func(m *machine) bool { return slices.ContainsFunc(m.agents, holdsUp) }) &&
 		!slices.ContainsFunc(slices.Collect(maps.Values(rc.unanswered)), func(until time.Duration) bool { return w.now < until })
 }

@@ -46,6 +46,9 @@ func (w *world) runScheduler(req pengine.Request) step.Computed {
 	must(err)
 	w.transitions++
 	res, err := sched.Schedule(sched.Input{CIB: root, Now: req.Now, TransitionID: w.transitions})
+	if err != nil && w.saboteur != nil {
+		return step.Computed{Err: err}
+	}
 	must(err)
 	if w.trace != nil { // The record omits the input, in which nearly every expected text would occur.
 		fmt.Fprintf(w.trace, traceFormat, w.now.Seconds(), "-", fmt.Sprintf("scheduler input %d: %s", w.transitions, req.CIB))
@@ -55,6 +58,7 @@ func (w *world) runScheduler(req pengine.Request) step.Computed {
 			w.logf(nil, "plan %d: %s %s %s %s>%s %s", w.transitions, c.Verb, c.Resource, c.Node, c.From, c.To, c.Reason)
 		}
 	}
+	res.Graph = w.saboteur.replacePlan(root, res.Graph)
 	return step.Computed{Graph: res.Graph, Reply: pengine.Reply{
 		InputFile:  fmt.Sprintf("pe-input-%d.bz2", w.transitions),
 		Actions:    len(res.Graph.Synapses),

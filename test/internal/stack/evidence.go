@@ -6,7 +6,6 @@ package stack
 import (
 	"errors"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -18,16 +17,6 @@ import (
 const silenceDelay = time.Second
 
 var errQueryStopped = errors.New("the query was stopped")
-
-// GenerateEvidence returns a scenario of another generator, in a cluster that has a long token timeout and removes
-// silent nodes on evidence. The devices tell the truth, answer late, or report running nodes as off.
-func GenerateEvidence(seed uint64) Scenario {
-	g := &generator{rng: rand.New(rand.NewPCG(seed, 26))} //nolint:gosec // a seed must be repeatable
-	s := oneOf(g, Generate, GenerateFencing, GenerateFencing, GenerateLateAnswers)(seed)
-	s[0].Args = slices.DeleteFunc(slices.Clone(s[0].Args), func(a Arg) bool { return a.Name == "token" })
-	s[0] = s[0].withArg("token", g.word("3s 10s 30s")).withArg("evidence", g.word("true true late late wrong"))
-	return s
-}
 
 // A silence is a period in which a messaging daemon does not hear a member of its ring.
 type silence struct {

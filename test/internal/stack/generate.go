@@ -7,187 +7,183 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
+	"time"
 )
 
 // A generator creates one random scenario. It uses swarm testing: each scenario is limited to a few features and a few
 // kinds of steps, so that the chosen features and steps interact often.
+//
+// Many of its choices are lists of words that are separated by spaces. A word that is listed twice is picked twice as
+// often.
 type generator struct {
-	rng       *rand.Rand
-	nodes     int
-	theme     *theme // nil if the scenario may use any kind of step
+	dice
+	theme     theme
 	features  []string
+	nodes     int
 	resources []Line
 	others    []string // the names of remote nodes and guests
-	devices   []string // the names of the fence devices, if the scenario concentrates on fencing
+	devices   []string // the names of the fence devices
 	scenario  Scenario
-	// deviceFaults lists the ways in which the fence devices can break, separated by spaces.
-	deviceFaults string
 	// Most steps of a scenario use the same machine, resource and daemon, so that the steps affect each other.
 	machine, resource, daemon string
-	// If focused is true, nearly all steps target the machine in the field "machine", and the resources prefer
-	// that machine.
-	focused bool
 }
 
-// Generate returns a random scenario. The same seed always yields the same scenario.
-func Generate(seed uint64) Scenario {
-	g := &generator{rng: rand.New(rand.NewPCG(seed, 2))} //nolint:gosec // a seed must be repeatable
+// Generate returns a random scenario, in which only the promised guarantees are checked. The same arguments always
+// yield the same scenario.
+func Generate(seed uint64, hasSaboteur bool) Scenario { return generate(seed, hasSaboteur).scenario }
+
+func generate(seed uint64, hasSaboteur bool) *generator {
+	g := &generator{dice: newDice(seed, 2)}
+	if hasSaboteur {
+		g.dice, g.features = newDice(seed, 3), []string{"saboteur"}
+	}
 	g.drawTheme()
-	g.focused = g.percent(35)
-	count := g.rng.IntN(4) + 1
-	if g.theme != nil {
-		count = g.rng.IntN(2)
-	}
-	for range count {
-		g.features = append(g.features, oneOf(g, features...))
-	}
-	if g.percent(15) { // Pick "priority" more often, because it matters only together with other features.
-		g.features = append(g.features, "priority")
-	}
+	g.drawFeatures()
 	g.drawCluster()
+	g.drawDevices()
 	g.drawResources()
 	g.drawSteps()
-	g.drawAftermath()
-	return g.scenario
+	return g
 }
 
-// The features list holds the properties that a configuration can have. A feature that is listed
-// twice is drawn twice as often.
-var features = []string{
-	"slow", "slow", "slow", "promotable", "promotable", "vm", "vm", "remote", "remote", "guest", "clone", "unique",
-	"group", "order", "order", "priority", "on-fail", "failure-timeout", "ticket", "limits", "many", "watchdog",
-	"watchdog", "no-fencing", "token", "timing", "policy", "plain", "plain",
+// Every scenario has one kind of fencing and one kind of quorum.
+const (
+	fencingKinds = "power power power power power power power power power power power power power power power power " +
+		"levels levels levels watchdog watchdog watchdog watchdog watchdog sbd sbd sbd sbd fabric fabric " +
+		"reservations reservations no-fencing"
+	quorumKinds = "majority majority majority majority majority majority two_node two_node quorum-device quorum-device"
+)
+
+// optionalFeatures holds the other features, each with the percentage of scenarios that try to switch it on.
+var optionalFeatures = []struct {
+	name    string
+	percent int
+}{
+	// Machines and resources
+	{"remote", 12},
+	{"guest", 7},
+	{"bundle", 5},
+	{"migration", 20},
+	{"promotion", 25},
+	{"clone", 10},
+	{"unique", 8},
+	{"group", 10},
+	{"order", 18},
+	{"many", 5},
+	{"ticket", 4},
+	// Settings
+	{"priority", 12},
+	{"on-fail", 10},
+	{"failure-timeout", 8},
+	{"limits", 6},
+	{"policy", 12},
+	{"options", 15},
+	{"start-delay", 6},
+	{"degraded", 4},
+	{"evidence", 5},
+	// Timing
+	{"slow", 20},
+	{"token", 10},
+	{"timing", 10},
+	{"late-devices", 15},
+	{"unplugged", 4},
+	// Steps
+	{"focused", 40},
+	{"failing-devices", 15},
+	{"lying-devices", 2},
+	{"maintenance", 15},
+	{"restarts", 8},
+	{"deletion", 8},
 }
 
-func oneOf[T any](g *generator, choices ...T) T { return choices[g.rng.IntN(len(choices))] }
+// conflicts lists the features that exclude each other.
+var conflicts = map[string]string{
+	// A remote node has no watchdog here, and cannot register a reservation. A guest has no disks of its own.
+	"remote": "watchdog sbd reservations",
+	"guest":  "fabric reservations",
+	"bundle": "fabric reservations",
+	// The product refuses watchdog fencing with two_node. With a fabric switch, two nodes could cut each other off.
+	"two_node":      "watchdog fabric",
+	"quorum-device": "fabric",
+	"late-devices":  "watchdog sbd no-fencing",
+	"lying-devices": "watchdog sbd no-fencing",
+	"evidence":      "sbd",
+	"three-nodes":   "two_node quorum-device",
+	// These features could justify a fencing.
+	"faultless": "on-fail ticket policy unplugged evidence restarts maintenance no-fencing",
+	// These features would leave the saboteur nothing to check.
+	"saboteur": "no-fencing lying-devices faultless",
+}
 
-func (g *generator) percent(p int) bool { return g.rng.IntN(100) < p }
+func (g *generator) drawFeatures() {
+	for _, kinds := range []string{fencingKinds, quorumKinds} {
+		for !slices.ContainsFunc(strings.Fields(kinds), g.has) {
+			g.switchOn(g.word(kinds))
+		}
+	}
+	for _, f := range optionalFeatures {
+		if g.percent(f.percent) {
+			g.switchOn(f.name)
+		}
+	}
+}
+
+// switchOn adds a feature, unless it conflicts with one that the scenario already has.
+func (g *generator) switchOn(feature string) {
+	excludes := func(a, b string) bool { return slices.Contains(strings.Fields(conflicts[a]), b) }
+	if !slices.ContainsFunc(g.features, func(f string) bool { return f == feature || excludes(f, feature) || excludes(feature, f) }) {
+		g.features = append(g.features, feature)
+	}
+}
 
 func (g *generator) has(feature string) bool { return slices.Contains(g.features, feature) }
 
-// maybeOneOf returns one of the choices with a probability of p percent, and otherwise "".
-func (g *generator) maybeOneOf(p int, choices ...string) string {
-	if g.percent(p) {
-		return oneOf(g, choices...)
-	}
-	return ""
-}
-
-// oneOfIfFeature returns one of the choices if the scenario has the feature, and otherwise "".
-func (g *generator) oneOfIfFeature(feature string, choices ...string) string {
+// ifHas returns one of the choices if the scenario has the feature, and otherwise "".
+func (g *generator) ifHas(feature string, choices ...string) string {
 	if g.has(feature) {
 		return oneOf(g, choices...)
 	}
 	return ""
 }
 
-func (g *generator) node() string { return fmt.Sprintf("node%d", 1+g.rng.IntN(g.nodes)) }
-
-func (g *generator) drawCluster() {
-	g.nodes = oneOf(g, 2, 2, 2, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 5)
-	fencing := g.oneOfIfFeature("no-fencing", "none")
-	if g.has("watchdog") && !g.has("remote") {
-		fencing, g.nodes = "watchdog", max(g.nodes, 3)
-		g.features = append(g.features, oneOf(g, "token", "plain"))
-	}
-	l := Line{Verb: "cluster"}.
-		withArg("nodes", g.nodes).
-		withArg("timing", g.rng.IntN(1000)).
-		withArg("fencing", fencing).
-		withArg("token", g.oneOfIfFeature("token", "500ms", "3s", "10s", "10s", "30s")).
-		withArg("boot-time", g.maybeOneOf(40, "2s", "5s", "3m")).
-		withArg("start-spread", g.maybeOneOf(40, "1s", "3s")).
-		withArg("fence-time", g.oneOfIfFeature("timing", "", "3s", "15s")).
-		withArg("compute-time", g.oneOfIfFeature("timing", "", "300ms", "2s")).
-		withArg("latency", g.oneOfIfFeature("timing", "", "10ms", "30ms")).
-		withArg("batch-limit", g.oneOfIfFeature("limits", "", "1", "2", "4")).
-		withArg("node-action-limit", g.oneOfIfFeature("limits", "", "", "1", "20")).
-		withArg("no-quorum-policy", g.oneOfIfFeature("policy", "", "freeze", "demote", "suicide")).
-		withArg("stonith-action", g.oneOfIfFeature("policy", "", "", "off"))
-	g.machine = g.node()
-	l = l.withArg("small", g.oneOfIfFeature("many", g.machine))
-	if g.has("remote") {
-		g.others = append(g.others, "far")
-	}
-	if g.percent(4) {
-		l = l.withArg("unplugged", oneOf(g, append(g.others, g.node())...))
-	}
-	g.scenario = append(g.scenario, l)
-	if g.has("remote") {
-		g.scenario = append(g.scenario, Line{Verb: "remote"}.withArg("reconnect", g.maybeOneOf(60, "10s", "10s", "60s")))
-	}
-}
-
-func (g *generator) drawResources() {
-	for _, kind := range []string{"promotable", "clone", "unique", "vm"} {
-		if g.has(kind) {
-			g.addResource(kind, Line{}.withArg("kind", kind))
-		}
-	}
-	if g.has("guest") {
-		g.addResource("box", Line{}.withArg("guest", "inner"))
-		g.others = append(g.others, "inner")
-	}
-	if g.has("group") {
-		g.addResource("disk", Line{}.withArg("group", "g"))
-		g.addResource("app", Line{}.withArg("group", "g"))
-	}
-	if g.has("many") {
-		first := g.maybeOneOf(60, "base")
-		if first != "" {
-			g.addResource(first, Line{}.withArg("prefer", g.machine))
-		}
-		g.addResource("job", Line{}.withArg("copies", oneOf(g, 4, 5, 6)).withArg("prefer", g.machine).withArg("after", first))
-	}
-	if len(g.resources) == 0 || g.has("guest") || g.percent(20) {
-		g.addResource("web", Line{})
-	}
-	if g.has("order") {
-		first := oneOf(g, g.resources...).text("name", "")
-		g.addResource("ip", Line{}.withArg("after", first).withArg("beside", g.maybeOneOf(60, "yes")))
-	}
-	g.scenario = append(g.scenario, g.resources...)
-}
-
-func (g *generator) addResource(name string, extra Line) {
-	l := Line{Verb: "resource"}.withArg("name", name)
-	l.Args = append(l.Args, extra.Args...)
-	kind := l.text("kind", "")
-	actions := []string{"start", "stop"}
-	switch kind {
-	case "promotable":
-		actions = append(actions, "promote", "demote", "demote")
-		fallthrough
-	case "clone":
-		l = l.withArg("notify", g.maybeOneOf(15, "true")).withArg("max", g.maybeOneOf(20, "2"))
-	case "vm":
-		actions = append(actions, "migrate_to", "migrate_to", "migrate_from")
-	}
-	switch {
-	case l.has("prefer") || kind != "" && kind != "vm":
-	case g.focused && len(g.others) == 0:
-		l = l.withArg("prefer", g.machine)
-	default:
-		l = l.withArg("prefer", g.maybeOneOf(75, append(slices.Clone(g.others), g.machine, g.machine, g.node())...))
-	}
-	l = g.withDurations(l, slices.Compact(actions)).
-		withArg("priority", g.oneOfIfFeature("priority", "10", "INFINITY", "INFINITY")).
-		withArg("on-fail", g.oneOfIfFeature("on-fail", "", "fence", "fence", "standby", "block", "stop", "ignore")).
-		withArg("failure-timeout", g.oneOfIfFeature("failure-timeout", "", "15s", "60s")).
-		withArg("migration-threshold", g.oneOfIfFeature("failure-timeout", "", "1", "2")).
-		withArg("ticket", g.oneOfIfFeature("ticket", "", "stop", "stop", "fence"))
-	g.resources = append(g.resources, l)
-}
-
-// withDurations makes some actions of a resource slow, so that steps of the scenario can happen while those
-// actions run. Promotions, demotions and migrations are more likely to be slow than other actions, as in real
-// clusters.
-func (g *generator) withDurations(l Line, actions []string) Line {
-	for _, action := range actions {
-		heavy := l.has("copies") || action != "start" && action != "stop"
-		if g.has("slow") && g.percent(60) || g.percent(20) || heavy && g.percent(50) {
-			l = l.withArg(action, oneOf(g, "2s", "10s", "10s", "150s"))
-		}
+// withOptions adds each of the options with a probability of p percent, if the scenario has the feature "options".
+func (g *generator) withOptions(l Line, p int, options []Arg) Line {
+	for _, a := range options {
+		l = l.withArg(a.Name, g.ifHas("options", g.maybeOneOf(p, a.Value)))
 	}
 	return l
+}
+
+func (g *generator) node() string { return fmt.Sprint("node", 1+g.rng.IntN(g.nodes)) }
+
+// dice make repeatable random choices.
+type dice struct{ rng *rand.Rand }
+
+func newDice(seed, stream uint64) dice {
+	return dice{rand.New(rand.NewPCG(seed, stream))} //nolint:gosec // a seed must be repeatable
+}
+
+func (d dice) below(n int) int { return d.rng.IntN(n) }
+
+func oneOf[T any](d interface{ below(n int) int }, choices ...T) T {
+	return choices[d.below(len(choices))]
+}
+
+func (d dice) word(list string) string { return oneOf(d, strings.Fields(list)...) }
+
+func (d dice) percent(p int) bool { return d.below(100) < p }
+
+// maybeOneOf returns one of the choices with a probability of p percent, and otherwise "".
+func (d dice) maybeOneOf(p int, choices ...string) string {
+	if d.percent(p) {
+		return oneOf(d, choices...)
+	}
+	return ""
+}
+
+// upTo returns a positive duration that is a multiple of 10 ms.
+func (d dice) upTo(limit time.Duration) time.Duration {
+	const unit = 10 * time.Millisecond
+	return unit * time.Duration(1+d.rng.Int64N(int64(limit/unit)))
 }

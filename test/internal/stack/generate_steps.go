@@ -3,129 +3,92 @@
 
 package stack
 
-import "slices"
-
-// A generated scenario is a series of episodes, and each episode has up to three parts. The first part creates a
-// precondition that is harmless by itself. The second part gives the cluster work to do: a change or an outage. The
-// third part interferes with that work. The lists below hold the step verbs for each part. A verb that is listed twice
-// is chosen twice as often.
-var (
-	conditions = []string{
-		"write", "write", "refresh", "refresh", "cleanup", "clear-history", "maintenance", "step-clock", "fill-disk",
-		"fail-action", "break-device", "break-device", "kill", "kill", "crash-loop", "hang",
-	}
-	changes = []string{
-		"move", "move", "ban", "ban", "standby", "standby", "crash-service", "crash-service", "disable", "set",
-	}
-	outages = []string{
-		"power-off", "power-off", "power-off", "partition", "partition", "partition", "partition", "shutdown", "shutdown",
-		"shutdown", "shutdown", "fence", "fence", "freeze", "cold-start", "cold-start", "add-node", "remove-node",
-	}
-	interferences = []string{
-		"kill", "kill", "kill", "kill", "kill", "hang", "refresh", "refresh", "write", "shutdown", "shutdown", "power-off",
-		"partition", "fence", "move", "ban", "standby", "set", "maintenance",
-	}
+import (
+	"cmp"
+	"slices"
 )
+
+// featureVerbs lists the steps that a feature mixes into those of the theme.
+var featureVerbs = map[string]string{
+	"maintenance":     "maintenance unmanage unmanage",
+	"restarts":        "restart-lrmd",
+	"deletion":        "delete",
+	"ticket":          "ticket",
+	"failing-devices": "break-device",
+	"lying-devices":   "break-device",
+	"sbd":             "lose-sbd",
+	"quorum-device":   "kill-arbiter cut-arbiter",
+}
 
 // eventsAfterOutage lists, for each kind of outage, the events that usually follow it, such as a
 // fencing or a join.
-var eventsAfterOutage = map[string][]string{
-	"power-off":  {"fence", "fence", "start", "join", "merge"},
-	"partition":  {"fence", "fence", "stop", "merge"},
-	"freeze":     {"fence", "merge"},
-	"fence":      {"fence", "join"},
-	"cold-start": {"merge", "join", "probe", "start"},
+var eventsAfterOutage = map[string]string{
+	"power-off":  "fence fence switched switched start join merge",
+	"partition":  "fence fence switched switched stop merge",
+	"freeze":     "fence switched merge",
+	"fence":      "fence switched join",
+	"cold-start": "merge join probe start",
 }
 
-// pickVerbs picks one or two step verbs from a list, for use in a scenario.
-func (g *generator) pickVerbs(verbs []string) []string {
-	first := oneOf(g, verbs...)
-	if g.percent(40) {
-		return []string{first}
+// pickVerb returns a verb from the list, or sometimes one that belongs to a feature.
+func (g *generator) pickVerb(list string) string {
+	if verbs := featureVerbs[oneOf(g, g.features...)]; verbs != "" {
+		return g.word(verbs)
 	}
-	return []string{first, oneOf(g, verbs...)}
+	return g.word(list)
 }
 
-func (g *generator) drawSteps() {
-	if g.has("ticket") {
-		g.scenario = append(g.scenario, Line{Verb: "ticket"})
-	}
-	g.resource = g.resources[0].text("name", "")
-	if g.percent(30) {
-		g.resource = oneOf(g, g.resources...).text("name", "")
-	}
-	if g.theme != nil {
-		g.drawThemedSteps()
-		return
-	}
-	first, second, third := g.pickVerbs(conditions), g.pickVerbs(outages), g.pickVerbs(interferences)
-	switch busy := g.has("vm") || g.has("promotable") || g.has("many") || g.has("slow"); {
-	case g.percent(25) || busy && g.percent(50):
-		second = g.pickVerbs(changes)
-	case g.percent(40):
-		second = append(second, oneOf(g, changes...))
-	}
-	if g.has("ticket") {
-		third = append(third, "ticket")
-	}
-	g.daemon = oneOf(g, "crmd", "crmd", "crmd", "crmd", "lrmd", "lrmd",
-		"cibd", "cibd", "messagingd", "pengined", "transitiond")
-	for episode := range oneOf(g, 1, 2, 2, 3, 3) {
-		g.drawEpisode(g.maybeOneOf(65, first...), oneOf(g, second...), third, episode > 0 && g.percent(50))
-	}
-}
-
-func (g *generator) drawEpisode(condition, work string, interferences []string, healed bool) {
-	begin := len(g.scenario)
+// drawEpisode adds up to three parts: a condition that is harmless by itself, work for the cluster, and steps that
+// interfere with that work.
+func (g *generator) drawEpisode() {
+	work := g.word(g.theme.work)
 	l := g.drawStep(work, false)
-	if condition != "" {
-		g.scenario = append(g.scenario, g.drawStep(condition, false))
+	if g.percent(65) {
+		condition := g.pickVerb(g.theme.conditions)
+		g.add(g.drawStep(condition, false))
 		soon := 35
 		if slices.Contains([]string{"kill", "hang", "crash-loop"}, condition) {
 			soon = 70 // Run this step soon, while the previous step's fault is still active.
 		}
 		l = l.withArg("after", g.maybeOneOf(soon, "0s", "20ms", "300ms", "2s"))
 	}
-	g.scenario = append(g.scenario, l)
-	switch opening := &g.scenario[begin]; {
-	case healed:
-		*opening = opening.withArg("healed", "yes")
-	case g.percent(8):
-		*opening = opening.withArg("after", oneOf(g, "0s", "300ms", "2s", "10s"))
-	}
-	g.drawInterferences(work, interferences)
+	g.add(l)
+	g.drawInterferences(work)
 }
 
 // drawInterferences generates the steps that disturb the cluster while it is busy. The first step
 // usually waits for an event such as the start of an agent. The other steps follow quickly, while the
 // cluster is still busy.
-func (g *generator) drawInterferences(work string, verbs []string) {
+func (g *generator) drawInterferences(work string) {
 	on := ""
 	if g.percent(70) {
 		on = g.pickMoment(work)
 	}
-	for i := range oneOf(g, 0, 0, 1, 1, 1, 2, 2) {
-		l := g.drawStep(oneOf(g, verbs...), on != "")
+	for i := range oneOf(g, 0, 0, 1, 1, 1, 2, 2, 3) {
+		l := g.drawStep(g.pickVerb(g.theme.interferences), on != "")
 		switch {
 		case on == "":
 			l = l.withArg("after", g.maybeOneOf(60, "0s", "20ms", "300ms", "2s", "2s", "10s"))
 		case i == 0:
-			l = l.withArg("on", on).withArg("after", g.maybeOneOf(75, "2ms", "20ms", "1s", "1s", "1s"))
+			l = l.withArg("on", on).withArg("after", g.maybeOneOf(75, "2ms", "20ms", "1s", "1s", "1s", "3s", "7s"))
 		default:
 			l = l.withArg("after", oneOf(g, "20ms", "300ms", "1s", "2s", "10s"))
 		}
-		g.scenario = append(g.scenario, l)
+		g.add(l)
 	}
 }
 
 // pickMoment returns an event for the next step to wait for. It picks an event that
 // is likely to follow the given step, and prefers slow actions.
 func (g *generator) pickMoment(verb string) string {
-	if len(g.devices) > 0 {
-		return g.pickFencingMoment(verb)
-	}
-	if moments := eventsAfterOutage[verb]; moments != nil {
-		return oneOf(g, moments...)
+	isOutage := eventsAfterOutage[verb] != ""
+	switch {
+	case (g.has("fabric") || g.has("reservations")) && (isOutage || verb == "shutdown") && g.percent(40):
+		return "unfence"
+	case isOutage:
+		return g.word(eventsAfterOutage[verb])
+	case verb == "shutdown" && g.percent(30):
+		return "join"
 	}
 	moments := []string{"start", "stop"}
 	for _, r := range g.resources {
@@ -138,10 +101,10 @@ func (g *generator) pickMoment(verb string) string {
 			}
 		}
 	}
-	if g.has("vm") {
+	if g.has("migration") {
 		moments = append(moments, "migrate_to", "migrate_to", "migrate_from")
 	}
-	if g.has("promotable") {
+	if g.has("promotion") {
 		moments = append(moments, "demote", "promote")
 	}
 	return oneOf(g, moments...)
@@ -156,7 +119,7 @@ func (g *generator) pickTarget(atMoment bool) string {
 		return oneOf(g, "it", "peer", "dc")
 	case len(g.others) > 0 && g.percent(35):
 		return oneOf(g, g.others...)
-	case g.focused && g.percent(85):
+	case g.has("focused") && g.percent(85):
 		return g.machine
 	}
 	return oneOf(g, g.machine, g.machine, g.node(), "dc", "host:"+g.resource, "host:"+g.resource)
@@ -186,10 +149,7 @@ func (g *generator) anyDaemon() string {
 	if g.percent(75) {
 		return g.daemon
 	}
-	if g.theme != nil {
-		return g.word(g.theme.daemons)
-	}
-	return oneOf(g, daemonNames...)
+	return g.word(g.theme.daemons)
 }
 
 // pickDuration returns a random duration for a fault. The longest possible duration exceeds the time that
@@ -238,20 +198,28 @@ func (g *generator) drawStep(verb string, atMoment bool) Line {
 			withArg("how", oneOf(g, "error", "error", "error", "timeout", "timeout", "unkillable")).
 			withArg("times", g.maybeOneOf(20, "2", "3"))
 	case "break-device":
-		if len(g.devices) > 0 {
-			return g.drawDeviceFault(l)
+		faults := cmp.Or(g.ifHas("lying-devices", "lies"), g.ifHas("late-devices", "denies denies denies fails hangs"), "fails fails hangs slow")
+		return l.withArg("device", g.maybeOneOf(90, g.devices...)).withArg("how", g.word(faults)).withArg("for", g.word("5s 20s 1m 3m"))
+	case "lose-sbd", "cut-arbiter":
+		return l.withArg("node", oneOf(g, "all", "dc", g.node())).withArg("for", g.word("3s 20s 1m"))
+	case "kill-arbiter":
+		return l.withArg("for", g.word("3s 20s 1m"))
+	case "restart-lrmd":
+		return l.withArg("node", g.pickTarget(atMoment))
+	case "add-node", "remove-node":
+		if g.has("sbd") { // The simulated disk has a fixed set of slots.
+			return g.drawStep("shutdown", atMoment)
 		}
-		return l.withArg("how", g.word("fails fails fails hangs hangs hangs lies")).withArg("for", oneOf(g, "20s", "1m", "3m"))
 	}
 	return g.drawCommand(l, atMoment).withArg("via", g.maybeOneOf(50, g.machine, g.node()))
 }
 
 func (g *generator) action() string {
-	actions := []string{"start", "start", "stop", "stop", "monitor", "probe"}
-	if g.has("promotable") {
+	actions := []string{"start", "start", "stop", "stop", "monitor", "probe", "reload-agent"}
+	if g.has("promotion") {
 		actions = append(actions, "promote", "demote")
 	}
-	if g.has("vm") {
+	if g.has("migration") {
 		actions = append(actions, "migrate_to", "migrate_from")
 	}
 	return oneOf(g, actions...)
@@ -267,7 +235,16 @@ func (g *generator) drawCommand(l Line, atMoment bool) Line {
 		return l.withArg("times", g.maybeOneOf(50, "2", "5"))
 	case "refresh", "cleanup":
 		return l.withArg("resource", g.maybeOneOf(50, resource)).withArg("node", g.maybeOneOf(25, g.pickTarget(atMoment)))
-	case "fence", "remove-node":
+	case "delete":
+		names := deletableResources(readConfig(g.scenario))
+		if len(names) == 0 {
+			return Line{Verb: "write"}
+		}
+		return l.withArg("resource", oneOf(g, names...)).withArg("for", g.word("100ms 3s 20s 1m 6m"))
+	case "unmanage":
+		l = oneOf(g, l.withArg("resource", g.anyResource()), l.withArg("node", g.pickTarget(atMoment)))
+		return l.withArg("for", g.word("3s 20s 1m 4m"))
+	case "fence", "terminate", "remove-node":
 		return l.withArg("node", g.pickTarget(atMoment))
 	case "maintenance":
 		return l.withArg("for", oneOf(g, "3s", "20s", "1m"))

@@ -22,7 +22,7 @@ import (
 // generateOrders returns a scenario whose units (top-level resources) form a chain or a tree of ordering
 // constraints. The scenario's steps interrupt slow actions of those units.
 func generateOrders(seed uint64) []Line {
-	g := &generator{rng: rand.New(rand.NewPCG(seed, 31))} //nolint:gosec // a seed must be repeatable
+	g := newDice(seed, 31)
 	var x xmlText
 	x.add("cluster nodes=3 timing=%d compute-time=%s\n", seed, oneOf(g, "5ms", "5ms", "2s"))
 	names := []string{"a", "b", "c"}[:2+g.rng.IntN(2)]
@@ -156,7 +156,7 @@ func TestRandomOrderConstraintsStillApplyToDeletedResources(t *testing.T) {
 // generatePolicies returns a scenario whose units have ordering constraints and on-fail policies. The scenario
 // contains at most two faults, and some administrator commands.
 func generatePolicies(seed uint64) []Line {
-	g := &generator{rng: rand.New(rand.NewPCG(seed, 40))} //nolint:gosec // a seed must be repeatable
+	g := newDice(seed, 40)
 	var x xmlText
 	x.add("cluster nodes=3 timing=%d\n", seed)
 	names := []string{"a", "b", "c"}[:oneOf(g, 2, 2, 3)]

@@ -139,3 +139,9 @@ func (l Line) duration(name string, otherwise time.Duration) time.Duration {
 	}
 	return otherwise
 }
+
+// without returns a copy of the line that lacks the named arguments.
+func (l Line) without(names ...string) Line {
+	l.Args = slices.DeleteFunc(slices.Clone(l.Args), func(a Arg) bool { return slices.Contains(names, a.Name) })
+	return l
+}

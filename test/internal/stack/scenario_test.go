@@ -14,7 +14,7 @@ import (
 
 func TestScenarioTextRoundTrip(t *testing.T) {
 	for seed := range uint64(200) {
-		want := slices.Concat(Generate(seed), GenerateFencing(seed))
+		want := slices.Concat(Generate(seed, false), Generate(seed, true))
 		got, err := Parse(want.String())
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
@@ -39,13 +39,9 @@ func TestParseReportsInvalidLine(t *testing.T) {
 
 func TestSimulationIsDeterministic(t *testing.T) {
 	for _, seed := range sampleSeeds(15) {
-		generate := Generate
-		if seed > 12 {
-			generate = GenerateFencing
-		}
 		var first, second bytes.Buffer
-		_ = Run(generate(seed), &first)
-		_ = Run(generate(seed), &second)
+		_ = Run(Generate(seed, seed%2 == 1), &first)
+		_ = Run(Generate(seed, seed%2 == 1), &second)
 		a, b := strings.Split(first.String(), "\n"), strings.Split(second.String(), "\n")
 		for i := range min(len(a), len(b)) {
 			if a[i] != b[i] {

@@ -23,124 +23,111 @@ import (
 )
 
 var (
-	seedCount = flag.Int("seeds", 0, "how many seeds of each family to run; 0 runs the tier's number")
+	seedCount = flag.Int("seeds", 0, "how many seeds of each mode to run; 0 runs the tier's number")
 	firstSeed = flag.Uint64("first", 1, "the first seed")
-	replay    = flag.String("replay", "", "run this `scenario` with a trace: FAMILY:SEED, the name of a stored scenario, or a file")
+	shrinks   = flag.Bool("shrink", false, "shrink and print the scenario of the first seed that fails in each way")
+	replay    = flag.String("replay", "", "run this `scenario` with a trace: MODE:SEED, the name of a stored scenario, or a file")
 )
 
-// A family is a generator of scenarios, with the number of seeds that each tier runs.
-type family struct {
+// A mode is a kind of random scenario, with the number of seeds that each tier runs.
+type mode struct {
 	name        string
-	generate    func(seed uint64) Scenario
 	quick, full int
 }
 
-var families = []family{
-	{"general", Generate, 60, 2400},
-	{"routine", GenerateRoutine, 6, 300},
-	{"bursts", GenerateBursts, 8, 300},
-	{"faulty-bursts", GenerateFaultyBursts, 4, 200},
-	{"options", GenerateOptions, 6, 400},
-	{"unmanaged", GenerateUnmanaged, 5, 300},
-	{"failures", GenerateFailures, 10, 400},
-	{"restarts", GenerateRestarts, 5, 200},
-	{"degraded", GenerateDegraded, 3, 150},
-	{"delays", GenerateDelays, 3, 200},
-	{"deletions", GenerateDeletions, 6, 200},
-	{"full-disks", GenerateFullDisks, 1, 30},
-	{"sbd", GenerateSBD, 5, 300},
-	{"quorum-device", GenerateQuorumDevice, 15, 400},
-	{"fencing", GenerateFencing, 10, 400},
-	{"late-answers", GenerateLateAnswers, 20, 400},
-	{"evidence", GenerateEvidence, 5, 200},
-	{"power", generatePowerFencing, 15, 400},
-	{"shutdowns", generateShutdownsAndLoss, 25, 500},
-	{"hypervisors", generateHypervisors, 25, 500},
-	{"remote-nodes", generateRemoteEvents, 7, 300},
-	{"remote-storage", GenerateRemoteStorage, 2, 80},
-	{"failed-guests", generateFailedGuestStarts, 4, 140},
-}
+var modes = []mode{{"plain", 150, 6000}, {"saboteur", 50, 2000}}
 
-// scenario returns the scenario of a seed, in which only the promised guarantees are checked.
-func (f family) scenario(seed uint64) Scenario {
-	s := f.generate(seed)
-	s[0] = s[0].withArg("check", "promised")
-	return s
-}
+func (m mode) generate(seed uint64) *generator { return generate(seed, m.name == "saboteur") }
 
-// A seedRun is the outcome of one seed.
-type seedRun struct {
-	id       string // FAMILY:SEED
-	scenario Scenario
-	failure  *Failure
-	traits   []string // what the summary counts
+// A tally counts the outcomes of the seeds of one mode.
+type tally struct {
+	mu       sync.Mutex
+	features map[string]int // guarded by mu, as are the other maps
+	traits   map[string]int
+	failures map[string][]uint64 // the seeds that fail, by signature
 }
 
 const unpromised = "nothing promised"
 
-// Each family is a subtest. A seed may fail only if it is listed in testdata/unfixed/seeds.txtar with that signature.
+// Each mode is a subtest. It prints one line for each seed that fails. With -v, it also prints how often each feature
+// was on, and each violation of G1 or G2 that happened outside their promise.
 func TestRandomScenariosKeepTheGuarantees(t *testing.T) {
-	known := readKnownFailures(t)
-	total, counts := 0, map[string]int{}
-	for _, f := range families {
-		t.Run(f.name, func(t *testing.T) {
-			began := cpuTime(t)
-			runs := f.run(cmp.Or(*seedCount, tier.Pick(f.quick, f.full)))
-			t.Logf("%d seeds, %v of processor time each", len(runs), ((cpuTime(t) - began) / time.Duration(len(runs))).Round(time.Millisecond))
-			total += len(runs)
-			for _, r := range runs {
-				known.judge(t, r)
-				for _, trait := range r.traits {
-					counts[trait]++
-				}
+	for _, m := range modes {
+		t.Run(m.name, func(t *testing.T) {
+			began, count := cpuTime(t), cmp.Or(*seedCount, tier.Pick(m.quick, m.full))
+			sum := &tally{features: map[string]int{}, traits: map[string]int{}, failures: map[string][]uint64{}}
+			var next atomic.Int64
+			var workers sync.WaitGroup
+			for range runtime.GOMAXPROCS(0) {
+				workers.Go(func() {
+					for i := next.Add(1) - 1; i < int64(count); i = next.Add(1) - 1 {
+						sum.run(t, m, *firstSeed+uint64(i)) //nolint:gosec // i is not negative
+					}
+				})
+			}
+			workers.Wait()
+			t.Logf("%d seeds, %v of processor time each", count, ((cpuTime(t) - began) / time.Duration(count)).Round(time.Millisecond))
+			sum.report(t, m)
+			if n := sum.traits[unpromised]; count >= 100 && 10*n > count {
+				t.Errorf("%d of %d runs lack fencing or break an assumption; make the generator do that less often", n, count)
 			}
 		})
 	}
-	for _, trait := range slices.Sorted(maps.Keys(counts)) {
-		t.Logf("%s: %d of %d runs", trait, counts[trait], total)
-	}
-	if total >= 100 && 5*counts[unpromised] > total {
-		t.Errorf("%d of %d runs lack fencing or break an assumption; make the generators do that less often", counts[unpromised], total)
-	}
 }
 
-// run runs a number of seeds on all processors.
-func (f family) run(count int) []seedRun {
-	var next atomic.Int64
-	var workers sync.WaitGroup
-	runs := make([]seedRun, count)
-	for range runtime.GOMAXPROCS(0) {
-		workers.Go(func() {
-			for i := next.Add(1) - 1; i < int64(count); i = next.Add(1) - 1 {
-				runs[i] = f.runSeed(*firstSeed + uint64(i)) //nolint:gosec // i is not negative
-			}
-		})
+// run runs one seed and counts its outcome.
+func (sum *tally) run(t *testing.T, m mode, seed uint64) {
+	t.Helper()
+	g := m.generate(seed)
+	w := newWorld(g.scenario, nil)
+	failure := w.run()
+	sum.mu.Lock()
+	defer sum.mu.Unlock()
+	if failure != nil {
+		line, _, _ := strings.Cut(failure.Error(), "\n")
+		t.Errorf("%s:%d %s", m.name, seed, line)
+		sum.failures[failure.Signature()] = append(sum.failures[failure.Signature()], seed)
 	}
-	workers.Wait()
-	return runs
-}
-
-func (f family) runSeed(seed uint64) seedRun {
-	r := seedRun{id: fmt.Sprint(f.name, ":", seed), scenario: f.scenario(seed)}
-	w := newWorld(r.scenario, nil)
-	r.failure = w.run()
-	r.traits = append(r.traits, "class "+string(w.cfg.class()))
-	for guarantee := range w.promise.waived {
-		r.traits = append(r.traits, "waived a violation of "+guarantee)
+	for _, f := range g.features {
+		sum.features[f]++
 	}
-	for trait, applies := range map[string]bool{
-		unpromised:                         w.cfg.class() == unprotectedClass || w.promise.isAssumptionBroken,
-		"broke an assumption":              w.promise.isAssumptionBroken,
-		"G1, G2 and G5 applied at the end": w.isPromised("G1"),
-		"G3 applied at the end":            w.isPromised("G3"),
-		"G4 applied at the end":            w.isPromised("G4"),
-		"applied a remedy":                 w.recovery.remedies > 0,
-	} {
-		if applies {
-			r.traits = append(r.traits, trait)
+	sum.traits["class "+string(w.cfg.class())]++
+	for guarantee, f := range w.promise.waived {
+		sum.traits["waived a violation of "+guarantee]++
+		if testing.Verbose() && (guarantee == "G1" || guarantee == "G2") && !w.isNothingPromised() {
+			t.Logf("%s:%d after more faults than its class allows: %v", m.name, seed, f)
 		}
 	}
-	return r
+	for trait, applies := range map[string]bool{
+		unpromised:                     w.isNothingPromised(),
+		"G1 and G2 applied at the end": w.isPromised("G1"),
+		"G3 applied at the end":        w.isPromised("G3") && w.checks("G3"),
+		"G4 applied at the end":        w.isPromised("G4") && w.checks("G4"),
+		"applied a remedy":             w.recovery.remedies > 0,
+		"reached the limit of plans":   w.transitions > maxTransitions,
+	} {
+		if applies {
+			sum.traits[trait]++
+		}
+	}
+}
+
+func (sum *tally) report(t *testing.T, m mode) {
+	t.Helper()
+	for _, counts := range []map[string]int{sum.features, sum.traits} {
+		var parts []string
+		for _, name := range slices.Sorted(maps.Keys(counts)) {
+			parts = append(parts, fmt.Sprint(name, ": ", counts[name]))
+		}
+		t.Log(strings.Join(parts, "; "))
+	}
+	for _, signature := range slices.Sorted(maps.Keys(sum.failures)) {
+		first := slices.Min(sum.failures[signature])
+		t.Logf("%d times, first in %s:%d: %s", len(sum.failures[signature]), m.name, first, signature)
+		if *shrinks {
+			t.Logf("shrunk to:\n%v", Shrink(m.generate(first).scenario, signature))
+		}
+	}
 }
 
 func cpuTime(t *testing.T) time.Duration {
@@ -158,9 +145,9 @@ func TestReplayScenarioFromCommandLine(t *testing.T) {
 	}
 	var s Scenario
 	name, number, _ := strings.Cut(*replay, ":")
-	i := slices.IndexFunc(families, func(f family) bool { return f.name == name })
+	i := slices.IndexFunc(modes, func(m mode) bool { return m.name == name })
 	if seed, err := strconv.ParseUint(number, 10, 64); err == nil && i >= 0 {
-		s = families[i].scenario(seed)
+		s = modes[i].generate(seed).scenario
 	} else {
 		s = loadScenario(t, *replay)
 	}

@@ -41,7 +41,7 @@ func dropArguments(s Scenario, fails func(Scenario) bool) Scenario {
 	for i := range s {
 		for j := range slices.Backward(s[i].Args) {
 			// Keep the arguments that identify the target of a step, because the step is easier to read with them.
-			if slices.Contains([]string{"name", "node", "daemon", "action", "check", "faults"}, s[i].Args[j].Name) {
+			if slices.Contains([]string{"name", "node", "daemon", "action", "check", "faults", "saboteur"}, s[i].Args[j].Name) {
 				continue
 			}
 			simpler := slices.Clone(s)

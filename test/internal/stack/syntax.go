@@ -31,7 +31,7 @@ var configSyntax = map[string]string{
 	"cluster": "nodes=N token=D fencing=device|watchdog|none fence-time=D fence-lag=D boot-time=D start-spread=D " +
 		"compute-time=D latency=D small=S unplugged=S timing=N start-standby=S evidence=true|late|wrong " +
 		"auto-tie-breaker=S faults=none no-quorum-policy=S batch-limit=N node-action-limit=N stonith-action=reboot|off " +
-		"options=S qdevice=ffsplit timings=S tier=full check=promised unchecked=G3|G4|G3,G4" +
+		"options=S qdevice=ffsplit timings=S tier=full check=promised saboteur=yes unchecked=G3|G4|G3,G4" +
 		syntaxOf(extraClusterOptions, extraOperationOptions),
 	"device": "kind=switch|strips|fabric|reservation|sbd level=N time=D delay=S action-limit=N paths=N",
 	"remote": "name=S reconnect=S prefer=S after=S meta=S",
@@ -52,7 +52,7 @@ type verb struct {
 // stepTable returns the verbs of all steps.
 func stepTable() map[string]verb {
 	const daemon = "node=M for=D daemon=" + daemonWords
-	return map[string]verb{
+	return withInterventions(map[string]verb{
 		"kill":          {(*world).killDaemon, daemon},
 		"hang":          {(*world).hangDaemon, daemon},
 		"crash-loop":    {(*world).loopDaemon, daemon + " lives=D down=D"},
@@ -71,6 +71,7 @@ func stepTable() map[string]verb {
 		"kill-arbiter":  {(*world).killArbiter, "for=D"},
 		"break-path":    {(*world).breakPath, "node=M device=S how=fails|hangs|missing"},
 		"defect":        {(*world).addDefect, "node=M resource=S code=N action=notify|" + actionWords},
+		"sabotage":      {(*world).sabotage, "of=plans|status for=D every=D seed=N"},
 
 		"unfence":       {(*world).unfenceByHand, "node=M"},
 		"restart-lrmd":  {(*world).restartExecutor, "node=M"},
@@ -100,7 +101,7 @@ func stepTable() map[string]verb {
 
 		"expect": {(*world).expect, "resource=S runs=M not-on=M promoted=M count=N fenced=M up=M down=M dc=M quorate=M " +
 			"trace=R times=N no-trace=R since=S cib=S no-cib=S node=M within=D for=D at=end"},
-	}
+	})
 }
 
 func syntaxOf(lists ...[]Arg) string {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/transition/graph"
 )
 
 // These constants limit the length of a run. A run that exceeds a limit is reported as a failure to recover (G4).
@@ -52,6 +53,7 @@ type world struct {
 	script   script
 	arbiter  *arbiter // nil without a quorum device
 	sbdDisk  []byte
+	saboteur *saboteur // nil unless the cluster line asks for one
 
 	begunLevels []levelRun // the multi-device fencing levels in which at least one device has acted
 
@@ -102,6 +104,9 @@ func newWorld(s Scenario, trace io.Writer) *world {
 	w.rng = rand.New(rand.NewPCG(uint64(w.cfg.line.number("timing", 0)), 1)) //nolint:gosec // a run must be repeatable
 	w.now = time.Second                                                      // the state machines use time 0 for "never"
 	w.network.w, w.script.labels = w, map[string]*machine{}
+	if w.cfg.line.has("saboteur") {
+		w.saboteur = &saboteur{dice: newDice(0, 4), w: w, models: map[string]*graph.Action{}}
+	}
 	for _, l := range s {
 		if l.isStep() {
 			w.script.add(l)
@@ -155,7 +160,7 @@ const tickInterval = time.Second
 
 func (w *world) tick() {
 	w.updateFencingStatus()
-	owed := w.cfg.checks("G4") && w.checkRecovery()
+	owed := w.checks("G4") && w.checkRecovery()
 	owed = w.checkTerminations() || owed
 	if w.script.done() && w.now > w.faultsUntil {
 		switch {
@@ -167,6 +172,10 @@ func (w *world) tick() {
 			w.fail("G4", "the cluster never comes to rest", "%v after the last fault", maxSettleTime)
 			w.finished = true
 		}
+	}
+	if !w.finished && w.saboteur.isOver() {
+		w.expectAtEnd()
+		w.finished = true
 	}
 	w.after(tickInterval, w.tick)
 }
@@ -213,7 +222,7 @@ func (w *world) newID() string {
 
 // fail ends the run with a failure, unless the guarantee does not apply to the run.
 func (w *world) fail(checker, kind, format string, args ...any) {
-	if !w.waives(checker) && w.cfg.checks(checker) {
+	if w.checks(checker) && !w.waives(&Failure{checker, kind, fmt.Sprintf(format, args...), w.now}) {
 		w.failAlways(checker, kind, format, args...)
 	}
 }
