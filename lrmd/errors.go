@@ -12,4 +12,6 @@ var (
 	ErrNoAgent = errors.New("lrmd: no such agent")
 	ErrBusy    = errors.New("lrmd: too many operations queued")
 	ErrInvalid = errors.New("lrmd: invalid operation")
+	// ErrOutdated means that the executor cannot take part in the roll call.
+	ErrOutdated = errors.New("the node's executor belongs to an older release; upgrade Quorate on that node and restart its services")
 )

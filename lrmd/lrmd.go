@@ -108,6 +108,9 @@ type Executor interface {
 	// earlier operation has finished and is still the resource's latest operation, its result is delivered through
 	// Watch again. The executor remembers the last few thousand finished operations. Operations without UserData are
 	// never treated as retries.
+	//
+	// A new operation with a permit fails with [hold.ErrExpired] unless the permit is valid. An activation fails with
+	// [ErrBusy] if its holds cannot be stored.
 	Execute(ctx context.Context, op Op) (callID int, err error)
 	// Cancel cancels a recurring operation, or a one-shot operation that has not started. If the recurring operation is
 	// running, Cancel kills the agent and waits for it to exit. The operation is reported as canceled even if it has no
@@ -124,12 +127,12 @@ type Executor interface {
 	// Disown stops tracking a resource while leaving it running. It is like Forget for one resource, but also marks the
 	// resource's [Instance] as disowned.
 	Disown(ctx context.Context, resource string) error
-	// ExpectArrival announces an incoming live migration. Without it, the executor would report the resource as stopped
-	// until migrate_from runs. It records that the resource might be active, by adding an [Instance] with an unknown
-	// agent, unless the resource already has an Instance. The record lasts until a new result shows the resource's
-	// state. The resource's earlier results are kept. While they exist, the resource is not listed in the Strays field
-	// of [Snapshot].
-	ExpectArrival(ctx context.Context, resource string) error
+	// Seal makes all existing permits expire. The executor then sends a [hold.Update] that has the tag and lists all holds.
+	Seal(ctx context.Context, tag string) error
+	// Pin announces a live migration from the node named source. It adds the holds of [hold.OfPin], and an [Instance] with
+	// an unknown agent unless the resource has one. An empty source removes the resource's pins. Only a stop or probe that
+	// begins after that ends the resource's hold. A permit is good once, so a retry can fail with [hold.ErrExpired].
+	Pin(ctx context.Context, permit hold.Permit, resource, source string) error
 	// SetUnits replaces the executor's list of resources that might be systemd units. The list holds the agent type of
 	// each configured resource for which [Agent.MayBeUnit] is true, and is kept until the executor exits. The executor
 	// cannot derive the list from its operations, because deleting a resource does not always cause an operation.
@@ -140,6 +143,9 @@ type Executor interface {
 	// The snapshot's Boot field changes when the executor restarts. The executor's state
 	// survives a crash, but not a clean shutdown or a reboot.
 	Watch(ctx context.Context) (Watch, error)
+	// WatchHolds is like Watch, but also delivers each [hold.Update], before the result that caused it. It fails with
+	// [ErrOutdated] if the executor's release has no holds.
+	WatchHolds(ctx context.Context) (HoldWatch, error)
 	// Metadata returns an agent's metadata as XML.
 	Metadata(ctx context.Context, a Agent) (string, error)
 	// The Agents method lists the agent types that belong to a class and a provider. The Providers method lists

@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/hold"
 	"github.com/quorate/quorate/lrmd/server/wire"
 	lrmdv1 "github.com/quorate/quorate/proto/lrmd/v1"
 )
@@ -41,7 +42,7 @@ func Dial(path string, options ...ipc.DialOption) (*Client, error) {
 // Execute implements [lrmd.Executor].
 func (c *Client) Execute(ctx context.Context, op lrmd.Op) (int, error) {
 	var daemon peer.Peer // gRPC fills this in as soon as the call has a stream.
-	resp, err := c.api.Execute(ctx, &lrmdv1.ExecuteRequest{Op: wire.FromOp(op)}, grpc.Peer(&daemon))
+	resp, err := c.api.Execute(ctx, &lrmdv1.ExecuteRequest{Op: wire.FromOp(op), Permit: wire.FromPermit(op.Permit)}, grpc.Peer(&daemon))
 	if err != nil && daemon.Addr == nil {
 		return 0, fmt.Errorf("%w (%w)", c.errs.FromStatus(err), ipc.ErrNotConnected)
 	}
@@ -66,9 +67,15 @@ func (c *Client) Disown(ctx context.Context, resource string) error {
 	return c.errs.FromStatus(err)
 }
 
-// ExpectArrival implements [lrmd.Executor].
-func (c *Client) ExpectArrival(ctx context.Context, resource string) error {
-	_, err := c.notices.ExpectArrival(ctx, &lrmdv1.ExpectArrivalRequest{Resource: resource})
+// Seal implements [lrmd.Executor].
+func (c *Client) Seal(ctx context.Context, tag string) error {
+	_, err := c.notices.Seal(ctx, &lrmdv1.SealRequest{Tag: tag})
+	return c.errs.FromStatus(err)
+}
+
+// Pin implements [lrmd.Executor].
+func (c *Client) Pin(ctx context.Context, permit hold.Permit, resource, source string) error {
+	_, err := c.notices.Pin(ctx, &lrmdv1.PinRequest{Permit: wire.FromPermit(permit), Resource: resource, Source: source})
 	return c.errs.FromStatus(err)
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/hold"
 )
 
 // testTimeout limits the duration of each test in the suite.
@@ -44,6 +45,7 @@ func Test(t *testing.T, open func(t *testing.T) Subject) {
 		"CanceledRunReportsResult":             testCanceledRunReportsResult,
 		"ForgetEndsRecurringAndDropsHistory":   testForget,
 		"ExpectedArrivalIsRecorded":            testExpectArrival,
+		"PermitsAndHolds":                      testPermitsAndHolds,
 		"SnapshotThenResults":                  testSnapshotThenResults,
 		"SentinelErrorsArePreserved":           testSentinelErrors,
 		"ListsAndMetadata":                     testListsAndMetadata,
@@ -315,10 +317,11 @@ func testExpectArrival(t *testing.T, s *session) {
 	s.Double.Answer("start", exitedWith(0))
 	s.Double.Answer("monitor", exitedWith(agents.NotRunning))
 	w := s.watch()
+	seal := s.seal(s.watchHolds(), "first").Seal
 	for _, op := range []lrmd.Op{Op("vm", "monitor", 0), Op("web", "start", 0)} {
 		s.execute(op)
 		s.next(w)
-		if err := s.Executor.ExpectArrival(s.ctx, op.Resource); err != nil {
+		if err := s.Executor.Pin(s.ctx, hold.Permit{Seal: seal, Position: 1}, op.Resource, "node2"); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -12,8 +12,8 @@ func TestGateAdmitsOnlyNewerPermitsOfItsSeal(t *testing.T) {
 	var g Gate
 	expect := func(p Permit, want error, position Position) {
 		t.Helper()
-		if err := g.Admit(p); !errors.Is(err, want) || g.Position() != position {
-			t.Errorf("Admit(%v) = %v at position %d, want %v at position %d", p, err, g.Position(), want, position)
+		if err := g.Admit("web", p); !errors.Is(err, want) || g.Update("web", nil).Position != position {
+			t.Errorf("Admit(%v) = %v at position %d, want %v at position %d", p, err, g.Update("web", nil).Position, want, position)
 		}
 	}
 	expect(Permit{"", 1}, ErrExpired, 0)

@@ -18,4 +18,6 @@
 //
 // An incomplete last line, left by a killed writer, is ignored. Any other unreadable line
 // counts as a gap.
+//
+// The holds are stored beside the file (see [Holds]), so they survive all of this, and a clean shutdown too.
 package journal

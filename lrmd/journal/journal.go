@@ -38,9 +38,11 @@ type Journal struct {
 // show whether the executor shut down cleanly or was killed.
 const (
 	firstVersion = 1
+	// Since holdsVersion, the holds are stored beside the file.
+	holdsVersion = 3
 	// Version is the current format version, which is written in the first line.
 	// Increment it for any change that older builds would misread.
-	Version = 2
+	Version = 3
 )
 
 // An Origin describes what an agent process was started for.

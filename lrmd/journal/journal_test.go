@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/conformance"
+	"github.com/quorate/quorate/lrmd/hold"
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
@@ -141,6 +142,7 @@ func TestJournalStoresAllFieldsOfResult(t *testing.T) {
 	j, _ := open(t, dir)
 	var r lrmd.Result
 	conformance.Fill(reflect.ValueOf(&r).Elem())
+	r.Op.Permit = hold.Permit{} // A permit expires with its executor.
 	must(t, j.Save(queue.Change{CallID: r.CallID, Result: &r}))
 	_, s := open(t, dir)
 	if d := cmp.Diff([]lrmd.Result{r}, s.Results); d != "" {

@@ -66,6 +66,7 @@ func (c *Core) cancel(now time.Duration, e *entry) {
 		r.queue = remove(r.queue, e)
 		c.makeReady(r)
 	}
+	c.withdrawHolds(e)
 	c.emit(Report{e.finalCanceledResult(res)})
 	c.drop(e)
 }

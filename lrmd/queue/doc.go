@@ -3,8 +3,8 @@
 
 // Package queue is the executor's pure core. It decides when each operation runs. Events
 // are method calls that take the current time and return a list of [Output] values. The
-// caller must execute the outputs in order, so that a [Save] completes before the [Start]
-// or [Report] that follows it.
+// caller must execute the outputs in order, so that a [Save] or an [Announce] completes before the
+// [Start] or [Report] that follows it.
 //
 // The queue guarantees the following:
 //   - Operations on one resource run one at a time, in the order submitted. A start
@@ -19,6 +19,7 @@
 //   - A retried request runs only once, and a result that the caller may have missed is
 //     reported again.
 //   - A resource that may be active stays on record until a result shows it as stopped.
+//   - The holds follow the rules of package lrmd/hold.
 //
 // The package uses no processes, clocks, disks or agents.
 package queue

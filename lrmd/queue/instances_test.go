@@ -121,7 +121,8 @@ func TestProbeRetriesWithOldParametersIfResourceSeemsStopped(t *testing.T) {
 				op.Params["device"] != "old" || op.Params["CRM_meta_op_target_rc"] != "7" {
 				t.Fatalf("the first probe was followed by %+v", out)
 			}
-			res := c.Finished(0, second.Run, lrmd.Result{ExitCode: tc.second})[1].(Report).Result
+			out = c.Finished(0, second.Run, lrmd.Result{ExitCode: tc.second})
+			res := out[len(out)-2].(Report).Result // The stop starts next.
 			if res.ExitCode != tc.want || res.Op.Params["device"] != tc.device || res.Op.Timeout != time.Minute {
 				t.Errorf("got %+v, want exit code %d for the device %s", res, tc.want, tc.device)
 			}

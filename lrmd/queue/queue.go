@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/invariant"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/hold"
 )
 
 // A Core is the state machine of the operation queue. It is not safe for concurrent use.
@@ -34,6 +35,9 @@ type Core struct {
 	instances  lrmd.Instances
 	unpromoted map[string]bool // the instances that this process has started or demoted, and not promoted since
 	blocked    map[string]int  // number of unkillable processes, by resource
+	lingering  map[string]bool // see [Core.SetLingering]
+	holds      hold.Ledger
+	gate       hold.Gate
 	out        []Output
 }
 
@@ -103,8 +107,8 @@ func New(cfg Config) *Core {
 		cfg: cfg, byKey: map[Key]*entry{}, running: map[Run]*entry{},
 		resources: map[string]*resource{}, history: map[Key]lrmd.Result{},
 		blocked: map[string]int{}, instances: lrmd.Instances{}, unpromoted: map[string]bool{},
-		requests: newRequestTracker(maxEnded),
-		once:     lane{max: cfg.MaxOnce}, recurring: lane{max: cfg.MaxRecurring}, connecting: lane{max: cfg.MaxOps},
+		requests: newRequestTracker(maxEnded), lingering: map[string]bool{},
+		once: lane{max: cfg.MaxOnce}, recurring: lane{max: cfg.MaxRecurring}, connecting: lane{max: cfg.MaxOps},
 	}
 }
 
@@ -118,7 +122,12 @@ func (c *Core) Submit(now time.Duration, op lrmd.Op) (int, []Output, error) {
 	if err := check(op); err != nil {
 		return 0, nil, err
 	}
+	permit := op.Permit
+	op.Permit = hold.Permit{}
 	if call, ok := c.requests.callID(op); ok {
+		if c.gate.Admit(op.Resource, permit) == nil {
+			c.announce(op.Resource) // The controller has repeated the request with a new permit.
+		}
 		c.handleRetry(op, call)
 		return call, c.takeOutputs(), nil
 	}
@@ -132,7 +141,11 @@ func (c *Core) Submit(now time.Duration, op lrmd.Op) (int, []Output, error) {
 	if old == nil && c.known >= c.cfg.MaxOps {
 		return 0, nil, fmt.Errorf("%w: %d", lrmd.ErrBusy, c.known)
 	}
+	if err := c.admit(op, permit); err != nil {
+		return 0, nil, err
+	}
 	c.lastCall++
+	c.queueHolds(op, permit)
 	saved := op
 	c.requests.accept(op, c.lastCall)
 	c.emit(Save{Change{Accepted: &saved, CallID: c.lastCall}})
@@ -184,6 +197,8 @@ func check(op lrmd.Op) error {
 	case op.Interval < 0 || op.Timeout < 0 || op.StartDelay < 0,
 		op.Interval > maxSpan || op.Timeout > maxSpan || op.StartDelay > maxSpan:
 		return fmt.Errorf("%w: interval, timeout and start delay must be between 0 and ten years", lrmd.ErrInvalid)
+	case op.Interval > 0 && len(op.Holds()) > 0:
+		return fmt.Errorf("%w: the action %s cannot have an interval", lrmd.ErrInvalid, op.Action)
 	}
 	return nil
 }
@@ -292,6 +307,7 @@ func (c *Core) Finished(now time.Duration, run Run, res lrmd.Result) []Output {
 	r.busy = nil
 	res.Op, res.CallID, res.Queued = c.opToRun(e), e.call, e.waited
 	c.observeRole(res)
+	c.settleHolds(e, res)
 	if c.needsSecondProbe(e, res) || c.needsSecondStop(e, res) || c.needsSecondDemotion(e, res) {
 		// The operation must run a second time. Start it at once, in the concurrency slot that the first run has just
 		// freed, so that both runs finish within the operation's timeout.
@@ -322,6 +338,7 @@ func (c *Core) handleResult(now time.Duration, e *entry, res lrmd.Result) {
 		c.arm(e, nextRun(now, e.op.Interval))
 	default:
 		res = resolveDegraded(c.checkProbe(c.withKeptParams(c.chooseResult(e, res))))
+		c.refuteHolds(res)
 		c.instances.Observe(res)
 		c.remember(e, res)
 		c.emit(Report{res})
@@ -439,6 +456,9 @@ func (c *Core) start(now time.Duration, r *resource) {
 	r.queue = r.queue[1:]
 	invariant.Check(r.busy == nil, "two operations of resource %s are running at once", r.name)
 	r.busy = e
+	if e.firstRun == nil {
+		c.holds.Begin(r.name)
+	}
 	c.lane(e).running++
 	c.lastRun++
 	e.phase, e.run, e.waited = running, c.lastRun, now-e.queuedAt

@@ -131,6 +131,8 @@ func show(out []Output) string {
 			fmt.Fprintf(&b, "kill run %d\n", o.Run)
 		case Report:
 			fmt.Fprintf(&b, "report %s\n", result(o.Result))
+		case Announce:
+			fmt.Fprintf(&b, "holds of %s: %v\n", o.Update.Resource, o.Update.Holds)
 		case Save:
 			fmt.Fprintf(&b, "save %s\n", change(o.Change))
 		}

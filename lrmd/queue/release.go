@@ -15,22 +15,14 @@ import (
 // Strays field of [lrmd.Snapshot].
 func (c *Core) Release(now time.Duration) []Output { return c.Forget(now, "") }
 
-// Disown deletes a resource's history and marks its [lrmd.Instance] as disowned.
+// Disown deletes a resource's history, ends its holds and marks its [lrmd.Instance] as disowned.
 func (c *Core) Disown(now time.Duration, name string) []Output {
 	c.forget(now, name)
 	c.instances.Disown(name)
+	c.changeHolds(name, func() { c.holds.Disown(name) })
 	delete(c.unpromoted, name)
 	c.emit(Save{Change{Disowned: name}})
 	c.dispatch(now)
-	return c.takeOutputs()
-}
-
-// ExpectArrival records that a resource may be active. See [lrmd.MigrationTarget].
-func (c *Core) ExpectArrival(name string) []Output {
-	if _, mayBeActive := c.instances[name]; !mayBeActive && name != "" {
-		c.instances.Suspect(name)
-		c.emit(Save{Change{Instance: &lrmd.Instance{Resource: name}}})
-	}
 	return c.takeOutputs()
 }
 

@@ -54,6 +54,7 @@ func (c *Core) Unblock(now time.Duration, name string) []Output {
 		return nil
 	}
 	delete(c.blocked, name)
+	c.changeHolds(name, func() { c.endMigration(name) })
 	if r := c.resources[name]; r != nil {
 		for _, e := range r.queue {
 			if e.phase == queued {
@@ -84,6 +85,7 @@ func (c *Core) CheckForget(name string) error {
 func (c *Core) expire(now time.Duration, e *entry) {
 	r := c.resources[e.op.Resource]
 	r.queue = remove(r.queue, e)
+	c.withdrawHolds(e)
 	c.handleResult(now, e, lrmd.Result{
 		Op:         e.op,
 		CallID:     e.call,

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/hold"
 )
 
 // DefaultTimeout is the timeout of an operation that does not specify one.
@@ -63,6 +64,9 @@ type Kill struct{ Run Run }
 // Report instructs the caller to send a result to the watchers.
 type Report struct{ Result lrmd.Result }
 
+// Announce instructs the caller to store the holds of an update, and to send the update to the watchers.
+type Announce struct{ Update hold.Update }
+
 // Save instructs the caller to write a change to the journal.
 type Save struct{ Change Change }
 
@@ -86,10 +90,11 @@ type Change struct {
 	Blocked string
 }
 
-func (Start) output()  {}
-func (Kill) output()   {}
-func (Report) output() {}
-func (Save) output()   {}
+func (Start) output()    {}
+func (Kill) output()     {}
+func (Report) output()   {}
+func (Announce) output() {}
+func (Save) output()     {}
 
 // Saved is the state that survives a crash of the executor.
 type Saved struct {

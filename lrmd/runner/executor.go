@@ -16,13 +16,10 @@ func (e *Executor) Execute(ctx context.Context, op lrmd.Op) (int, error) {
 	var call int
 	var err error
 	derr := e.runInLoop(ctx, func() {
-		if e.closing {
-			err = lrmd.ErrClosed
-			return
-		}
-		var out []queue.Output
-		call, out, err = e.core.Submit(e.cfg.Clock.Now(), op)
-		e.apply(out)
+		err = e.submit(e.core.Needs(op), func() (out []queue.Output, err error) {
+			call, out, err = e.core.Submit(e.cfg.Clock.Now(), op)
+			return out, err
+		})
 	})
 	if derr != nil {
 		return 0, derr
@@ -58,7 +55,20 @@ func (e *Executor) Forget(ctx context.Context, resource string) error {
 
 // Watch implements [lrmd.Executor].
 func (e *Executor) Watch(ctx context.Context) (lrmd.Watch, error) {
-	w := &watch{e: e, results: make(chan lrmd.Result, maxResults)}
+	w, err := e.subscribe(ctx, &watch{e: e, events: make(chan lrmd.Event, maxResults)})
+	if err != nil {
+		return nil, err
+	}
+	return lrmd.OnlyResults(w), nil
+}
+
+// WatchHolds implements [lrmd.Executor].
+func (e *Executor) WatchHolds(ctx context.Context) (lrmd.HoldWatch, error) {
+	const eventsPerResult = 3 // an operation can add holds when it is accepted, and change them when it ends
+	return e.subscribe(ctx, &watch{e: e, events: make(chan lrmd.Event, eventsPerResult*maxResults), wantsHolds: true})
+}
+
+func (e *Executor) subscribe(ctx context.Context, w *watch) (lrmd.HoldWatch, error) {
 	err := e.runInLoop(ctx, func() {
 		w.snap = e.core.Snapshot()
 		w.snap.Boot = e.boot

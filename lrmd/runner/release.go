@@ -22,8 +22,3 @@ func (e *Executor) Disown(ctx context.Context, resource string) error {
 		e.metrics.resources.forget(resource)
 	})
 }
-
-// ExpectArrival implements [lrmd.Executor].
-func (e *Executor) ExpectArrival(ctx context.Context, resource string) error {
-	return e.runInLoop(ctx, func() { e.apply(e.core.ExpectArrival(resource)) })
-}

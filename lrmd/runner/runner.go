@@ -21,8 +21,8 @@ import (
 	"github.com/quorate/quorate/agents/exec"
 	"github.com/quorate/quorate/internal/clock"
 	"github.com/quorate/quorate/lrmd"
-	"github.com/quorate/quorate/lrmd/certificate"
 	"github.com/quorate/quorate/lrmd/classes"
+	"github.com/quorate/quorate/lrmd/hold"
 	"github.com/quorate/quorate/lrmd/journal"
 	"github.com/quorate/quorate/lrmd/queue"
 )
@@ -68,6 +68,8 @@ type Executor struct {
 	// The remaining fields belong to the event loop.
 	core    *queue.Core
 	journal *journal.Journal
+	holds   *journal.Holds
+	seals   int // the number of seals so far
 	procs   map[queue.Run]agentProcess
 	stuck   []agentProcess // agents that could not be killed
 	cancels map[queue.Run]context.CancelCauseFunc
@@ -75,6 +77,10 @@ type Executor struct {
 	units   *[]string // the configured units, or nil until [Executor.SetUnits] is called
 	closing bool
 	broken  bool // the journal cannot be written; logged only once
+	// hasUnsavedHolds is set while a change of the holds could not be stored.
+	hasUnsavedHolds bool
+	// migrating lists the resources that have processes left from a migrate_to.
+	migrating []string
 }
 
 var _ lrmd.Executor = (*Executor)(nil)
@@ -101,11 +107,17 @@ func New(cfg Config) (*Executor, error) {
 	}
 	kernel := kernelBoot()
 	e.kernel, e.nodeMark = kernel, markOfNode(cfg.Dir)
+	var holds []hold.Hold
+	if e.holds, holds, err = journal.OpenHolds(cfg.Dir, kernel); err != nil {
+		return nil, errors.Join(err, j.Close())
+	}
 	e.adoptSubreapers()
 	if old.Kernel == kernel {
 		e.killLeftOvers(old)
 	}
 	e.EndFencing()
+	e.trackMigrations()
+	e.apply(e.core.RestoreHolds(append(holds, old.ImpliedHolds(kernel)...)))
 	out := e.core.Restore(cfg.Clock.Now(), cfg.Clock.Wall(), old.Trusted(kernel))
 	e.rewrite()
 	e.apply(out)
@@ -144,6 +156,9 @@ func (e *Executor) loop() {
 func (e *Executor) tick() {
 	if !e.closing {
 		e.reapStuck()
+		if len(e.migrating) > 0 {
+			e.trackMigrations()
+		}
 		e.apply(e.core.Tick(e.cfg.Clock.Now()))
 	}
 }
@@ -154,7 +169,7 @@ func (e *Executor) tick() {
 func (e *Executor) shutDown() {
 	for _, o := range e.core.End(e.cfg.Clock.Wall()) {
 		if r, ok := o.(queue.Report); ok {
-			e.report(r.Result)
+			e.report(lrmd.Event{Result: &r.Result})
 		}
 	}
 	for w := range e.watches {
@@ -175,7 +190,7 @@ func (e *Executor) arm(t clock.Timer) {
 	if at, ok := e.core.Next(); ok && !e.closing {
 		d = max(0, at-e.cfg.Clock.Now())
 	}
-	if len(e.stuck) > 0 {
+	if len(e.stuck)+len(e.migrating) > 0 || e.hasUnsavedHolds {
 		d = min(d, stuckPoll)
 	}
 	t.Reset(d)
@@ -209,6 +224,7 @@ func (e *Executor) post(f func()) {
 
 // apply executes the queue's outputs.
 func (e *Executor) apply(out []queue.Output) {
+	e.saveHolds(out)
 	var failed error
 	saves := false
 	for _, o := range out {
@@ -228,7 +244,9 @@ func (e *Executor) apply(out []queue.Output) {
 				cancel(nil)
 			}
 		case queue.Report:
-			e.report(o.Result)
+			e.report(lrmd.Event{Result: &o.Result})
+		case queue.Announce:
+			e.report(lrmd.Event{Update: &o.Update})
 		}
 	}
 	running, waiting := e.core.Counts()
@@ -253,7 +271,7 @@ func (e *Executor) state() journal.State {
 
 // afterJournalWrite is called after each write to the journal. It rewrites the journal if the write failed or the file
 // is large. The executor keeps working even if the journal cannot be written. It is better to run an operation without
-// a journal record than to refuse the operation.
+// a journal record than to refuse the operation, and the holds do not depend on that record.
 func (e *Executor) afterJournalWrite(err error) {
 	if err != nil || e.journal.Grown() {
 		e.rewrite()
@@ -276,9 +294,7 @@ func (e *Executor) start(s queue.Start) {
 	}
 	ctx, cancel := context.WithCancelCause(context.Background())
 	e.cancels[s.Run] = cancel
-	if text := s.Op.Params[certificate.Param]; text != "" {
-		e.cfg.Log.Info("executing", append(opAttrs(s.CallID, s.Op), "certificate", text)...)
-	} else if s.Op.Interval == 0 {
+	if s.Op.Interval == 0 {
 		e.cfg.Log.Info("executing", opAttrs(s.CallID, s.Op)...)
 	} else {
 		e.cfg.Log.Debug("executing", opAttrs(s.CallID, s.Op)...)
@@ -286,21 +302,25 @@ func (e *Executor) start(s queue.Start) {
 	if s.Op.Agent.MayBeUnit() {
 		e.updateNeighbors()
 	}
+	refusal := e.holds.Check(s.Op)
+	if refusal != nil {
+		e.cfg.Log.Error("refusing to run an agent", append(opAttrs(s.CallID, s.Op), "error", refusal)...)
+	}
 	e.runs.Go(func() {
-		res, took := e.run(ctx, s)
+		res, took := e.run(ctx, s, refusal)
 		e.post(func() { e.onRunFinished(s, res, took) })
 		cancel(nil)
 	})
 }
 
-// run runs an operation to completion. It is not called on the event loop.
-func (e *Executor) run(ctx context.Context, s queue.Start) (agents.Result, time.Duration) {
+// run runs an operation to completion, or fails it if refusal is not nil. It is not called on the event loop.
+func (e *Executor) run(ctx context.Context, s queue.Start, refusal error) (agents.Result, time.Duration) {
 	began, wall := e.cfg.Clock.Now(), e.cfg.Clock.Wall()
 	var res agents.Result
 	if c, err := e.cfg.Classes.Class(s.Op.Agent.Class); err != nil {
 		res = agents.NoSuchName(s.Op.Action, "unknown agent class %q", s.Op.Agent.Class)
-	} else if err := certificate.Check(s.Op); err != nil {
-		res = agents.Failed(agents.GenericError, agents.StatusError, "%v", err)
+	} else if refusal != nil {
+		res = agents.Failed(agents.GenericError, agents.StatusError, "%v", refusal)
 	} else if req := e.buildRequest(s); e.mustTakeOver(req) {
 		res = e.runAfterHandover(ctx, c, req)
 	} else {
@@ -352,6 +372,9 @@ func (e *Executor) onRunFinished(s queue.Start, r agents.Result, took time.Durat
 		e.logEnd(s, r, took, true)
 		return // Close has given up waiting; the operation will be reported as lost
 	}
+	if s.Op.Action == "migrate_to" {
+		e.trackMigrations()
+	}
 	res := resultOf(r)
 	res.Ran = took
 	var out []queue.Output
@@ -367,11 +390,11 @@ func (e *Executor) onRunFinished(s queue.Start, r agents.Result, took time.Durat
 	e.apply(out)
 }
 
-func (e *Executor) report(r lrmd.Result) {
+func (e *Executor) report(ev lrmd.Event) {
 	for w := range e.watches {
-		if !w.offer(r) {
+		if !w.offer(ev) {
 			delete(e.watches, w)
-			e.cfg.Log.Warn("disconnected a client that reads operation results too slowly", "behind", maxResults)
+			e.cfg.Log.Warn("disconnected a client that reads operation results too slowly", "behind", cap(w.events))
 		}
 	}
 }

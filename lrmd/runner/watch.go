@@ -10,32 +10,33 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A watch is the bounded queue of results for one watcher.
+// A watch is the bounded queue of events for one watcher.
 type watch struct {
-	e       *Executor
-	snap    lrmd.Snapshot
-	results chan lrmd.Result
-	once    sync.Once
-	err     error // why the watch ended; set before results is closed
+	e          *Executor
+	snap       lrmd.Snapshot
+	events     chan lrmd.Event
+	wantsHolds bool
+	once       sync.Once
+	err        error // why the watch ended; set before events is closed
 }
 
-// Snapshot implements [lrmd.Watch].
+// Snapshot implements [lrmd.HoldWatch].
 func (w *watch) Snapshot() lrmd.Snapshot { return w.snap }
 
-// Next implements [lrmd.Watch].
-func (w *watch) Next(ctx context.Context) (lrmd.Result, error) {
+// Next implements [lrmd.HoldWatch].
+func (w *watch) Next(ctx context.Context) (lrmd.Event, error) {
 	select {
-	case r, ok := <-w.results:
+	case ev, ok := <-w.events:
 		if !ok {
-			return lrmd.Result{}, w.err
+			return lrmd.Event{}, w.err
 		}
-		return r, nil
+		return ev, nil
 	case <-ctx.Done():
-		return lrmd.Result{}, ctx.Err()
+		return lrmd.Event{}, ctx.Err()
 	}
 }
 
-// Close implements [lrmd.Watch].
+// Close implements [lrmd.HoldWatch].
 func (w *watch) Close() error {
 	err := w.e.runInLoop(context.Background(), func() {
 		delete(w.e.watches, w)
@@ -47,11 +48,14 @@ func (w *watch) Close() error {
 	return nil
 }
 
-// offer queues a result, or ends the watch and returns false if the queue is full. It
+// offer queues an event, or ends the watch and returns false if the queue is full. It
 // must be called on the event loop.
-func (w *watch) offer(r lrmd.Result) bool {
+func (w *watch) offer(ev lrmd.Event) bool {
+	if ev.Update != nil && !w.wantsHolds {
+		return true
+	}
 	select {
-	case w.results <- r:
+	case w.events <- ev:
 		return true
 	default:
 		w.end(lrmd.ErrCutOff)
@@ -64,6 +68,6 @@ func (w *watch) offer(r lrmd.Result) bool {
 func (w *watch) end(err error) {
 	w.once.Do(func() {
 		w.err = err
-		close(w.results)
+		close(w.events)
 	})
 }

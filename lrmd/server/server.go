@@ -20,21 +20,22 @@ import (
 // programs as root or reveals the parameters of such programs.
 func Methods() ipc.MethodTable {
 	return ipc.MethodTable{
-		lrmdv1.Executor_Execute_FullMethodName:      ipc.AccessAdmin,
-		lrmdv1.Executor_Cancel_FullMethodName:       ipc.AccessAdmin,
-		lrmdv1.Executor_Forget_FullMethodName:       ipc.AccessAdmin,
-		lrmdv1.Notices_ExpectArrival_FullMethodName: ipc.AccessAdmin,
-		lrmdv1.Notices_SetUnits_FullMethodName:      ipc.AccessAdmin,
-		lrmdv1.Executor_Watch_FullMethodName:        ipc.AccessAdmin,
-		lrmdv1.Executor_Fence_FullMethodName:        ipc.AccessAdmin,
-		lrmdv1.Executor_Reset_FullMethodName:        ipc.AccessAdmin,
-		lrmdv1.Executor_Alert_FullMethodName:        ipc.AccessAdmin,
-		lrmdv1.Executor_Feed_FullMethodName:         ipc.AccessAdmin,
-		lrmdv1.Executor_Vouch_FullMethodName:        ipc.AccessAdmin,
-		lrmdv1.Executor_Metadata_FullMethodName:     ipc.AccessRead,
-		lrmdv1.Executor_Agents_FullMethodName:       ipc.AccessRead,
-		lrmdv1.Executor_Providers_FullMethodName:    ipc.AccessRead,
-		lrmdv1.Executor_Classes_FullMethodName:      ipc.AccessRead,
+		lrmdv1.Executor_Execute_FullMethodName:   ipc.AccessAdmin,
+		lrmdv1.Executor_Cancel_FullMethodName:    ipc.AccessAdmin,
+		lrmdv1.Executor_Forget_FullMethodName:    ipc.AccessAdmin,
+		lrmdv1.Notices_Seal_FullMethodName:       ipc.AccessAdmin,
+		lrmdv1.Notices_Pin_FullMethodName:        ipc.AccessAdmin,
+		lrmdv1.Notices_SetUnits_FullMethodName:   ipc.AccessAdmin,
+		lrmdv1.Executor_Watch_FullMethodName:     ipc.AccessAdmin,
+		lrmdv1.Executor_Fence_FullMethodName:     ipc.AccessAdmin,
+		lrmdv1.Executor_Reset_FullMethodName:     ipc.AccessAdmin,
+		lrmdv1.Executor_Alert_FullMethodName:     ipc.AccessAdmin,
+		lrmdv1.Executor_Feed_FullMethodName:      ipc.AccessAdmin,
+		lrmdv1.Executor_Vouch_FullMethodName:     ipc.AccessAdmin,
+		lrmdv1.Executor_Metadata_FullMethodName:  ipc.AccessRead,
+		lrmdv1.Executor_Agents_FullMethodName:    ipc.AccessRead,
+		lrmdv1.Executor_Providers_FullMethodName: ipc.AccessRead,
+		lrmdv1.Executor_Classes_FullMethodName:   ipc.AccessRead,
 	}
 }
 
@@ -76,7 +77,9 @@ type service struct {
 }
 
 func (s *service) Execute(ctx context.Context, req *lrmdv1.ExecuteRequest) (*lrmdv1.ExecuteResponse, error) {
-	call, err := s.e.Execute(ctx, wire.ToOp(req.GetOp()))
+	op := wire.ToOp(req.GetOp())
+	op.Permit = wire.ToPermit(req.GetPermit())
+	call, err := s.e.Execute(ctx, op)
 	if err != nil {
 		return nil, err
 	}
@@ -98,32 +101,40 @@ func (s *service) Forget(ctx context.Context, req *lrmdv1.ForgetRequest) (*lrmdv
 	return &lrmdv1.ForgetResponse{}, s.e.Forget(ctx, req.GetResource())
 }
 
-func (s *service) ExpectArrival(ctx context.Context, req *lrmdv1.ExpectArrivalRequest) (*lrmdv1.ExpectArrivalResponse, error) {
-	return &lrmdv1.ExpectArrivalResponse{}, s.e.ExpectArrival(ctx, req.GetResource())
+func (s *service) Seal(ctx context.Context, req *lrmdv1.SealRequest) (*lrmdv1.SealResponse, error) {
+	return &lrmdv1.SealResponse{}, s.e.Seal(ctx, req.GetTag())
+}
+
+func (s *service) Pin(ctx context.Context, req *lrmdv1.PinRequest) (*lrmdv1.PinResponse, error) {
+	return &lrmdv1.PinResponse{}, s.e.Pin(ctx, wire.ToPermit(req.GetPermit()), req.GetResource(), req.GetSource())
 }
 
 func (s *service) SetUnits(ctx context.Context, req *lrmdv1.SetUnitsRequest) (*lrmdv1.SetUnitsResponse, error) {
 	return &lrmdv1.SetUnitsResponse{}, s.e.SetUnits(ctx, req.GetTypes())
 }
 
-func (s *service) Watch(_ *lrmdv1.WatchRequest, stream grpc.ServerStreamingServer[lrmdv1.WatchResponse]) error {
+func (s *service) Watch(req *lrmdv1.WatchRequest, stream grpc.ServerStreamingServer[lrmdv1.WatchResponse]) error {
 	ctx := stream.Context()
-	w, err := s.e.Watch(ctx)
+	w, err := s.e.WatchHolds(ctx)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = w.Close() }()
 	first := &lrmdv1.WatchResponse_Snapshot{Snapshot: wire.FromSnapshot(w.Snapshot())}
+	first.Snapshot.WithHolds = req.GetWithHolds()
 	if err := stream.Send(&lrmdv1.WatchResponse{Event: first}); err != nil {
 		return err
 	}
 	for {
-		r, err := w.Next(ctx)
-		if err != nil {
-			return err
+		ev, err := w.Next(ctx)
+		switch {
+		case err != nil:
+		case ev.Result != nil:
+			err = stream.Send(&lrmdv1.WatchResponse{Event: &lrmdv1.WatchResponse_Result{Result: wire.FromResult(*ev.Result)}})
+		case req.GetWithHolds():
+			err = stream.Send(&lrmdv1.WatchResponse{Event: &lrmdv1.WatchResponse_Update{Update: wire.FromUpdate(*ev.Update)}})
 		}
-		next := &lrmdv1.WatchResponse_Result{Result: wire.FromResult(r)}
-		if err := stream.Send(&lrmdv1.WatchResponse{Event: next}); err != nil {
+		if err != nil {
 			return err
 		}
 	}

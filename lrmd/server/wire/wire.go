@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/hold"
 	lrmdv1 "github.com/quorate/quorate/proto/lrmd/v1"
 )
 
@@ -23,6 +24,7 @@ func Errors() ipc.ErrorTable {
 		{Err: lrmd.ErrNoAgent, Code: codes.NotFound, Reason: "NO_AGENT"},
 		{Err: lrmd.ErrBusy, Code: codes.ResourceExhausted, Reason: "BUSY"},
 		{Err: lrmd.ErrInvalid, Code: codes.InvalidArgument, Reason: "INVALID"},
+		{Err: hold.ErrExpired, Code: codes.FailedPrecondition, Reason: "EXPIRED"},
 	}
 }
 

@@ -352,7 +352,9 @@ type Snapshot struct {
 	// Resources that may be active although their results have been erased.
 	Strays []string `protobuf:"bytes,5,rep,name=strays,proto3" json:"strays,omitempty"`
 	// All resources that may be active.
-	Instances     []*Instance `protobuf:"bytes,6,rep,name=instances,proto3" json:"instances,omitempty"`
+	Instances []*Instance `protobuf:"bytes,6,rep,name=instances,proto3" json:"instances,omitempty"`
+	// Set if the watch delivers the updates of holds.
+	WithHolds     bool `protobuf:"varint,7,opt,name=with_holds,json=withHolds,proto3" json:"with_holds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -427,6 +429,13 @@ func (x *Snapshot) GetInstances() []*Instance {
 		return x.Instances
 	}
 	return nil
+}
+
+func (x *Snapshot) GetWithHolds() bool {
+	if x != nil {
+		return x.WithHolds
+	}
+	return false
 }
 
 // Instance describes a resource that may be active on this node.
@@ -536,17 +545,218 @@ func (x *Instance) GetProbed() map[string]string {
 	return nil
 }
 
+// Hold says that a resource may have a role on this node.
+type Hold struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Resource string                 `protobuf:"bytes,1,opt,name=resource,proto3" json:"resource,omitempty"`
+	// 0 is active, 1 is promoted, 2 is migrating away and 3 is expected to arrive.
+	Role uint32 `protobuf:"varint,2,opt,name=role,proto3" json:"role,omitempty"`
+	// The node at the other end of a migration.
+	Peer          string `protobuf:"bytes,3,opt,name=peer,proto3" json:"peer,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Hold) Reset() {
+	*x = Hold{}
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Hold) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Hold) ProtoMessage() {}
+
+func (x *Hold) ProtoReflect() protoreflect.Message {
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Hold.ProtoReflect.Descriptor instead.
+func (*Hold) Descriptor() ([]byte, []int) {
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Hold) GetResource() string {
+	if x != nil {
+		return x.Resource
+	}
+	return ""
+}
+
+func (x *Hold) GetRole() uint32 {
+	if x != nil {
+		return x.Role
+	}
+	return 0
+}
+
+func (x *Hold) GetPeer() string {
+	if x != nil {
+		return x.Peer
+	}
+	return ""
+}
+
+// HoldUpdate lists the holds of one resource, or all holds after a new seal.
+type HoldUpdate struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The current seal.
+	Seal string `protobuf:"bytes,1,opt,name=seal,proto3" json:"seal,omitempty"`
+	// Empty after a new seal.
+	Resource string  `protobuf:"bytes,2,opt,name=resource,proto3" json:"resource,omitempty"`
+	Holds    []*Hold `protobuf:"bytes,3,rep,name=holds,proto3" json:"holds,omitempty"`
+	// The position of the resource's last permit that was admitted under this seal.
+	Position uint64 `protobuf:"varint,4,opt,name=position,proto3" json:"position,omitempty"`
+	// The tag of the request for a new seal.
+	Tag           string `protobuf:"bytes,5,opt,name=tag,proto3" json:"tag,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HoldUpdate) Reset() {
+	*x = HoldUpdate{}
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HoldUpdate) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HoldUpdate) ProtoMessage() {}
+
+func (x *HoldUpdate) ProtoReflect() protoreflect.Message {
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HoldUpdate.ProtoReflect.Descriptor instead.
+func (*HoldUpdate) Descriptor() ([]byte, []int) {
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *HoldUpdate) GetSeal() string {
+	if x != nil {
+		return x.Seal
+	}
+	return ""
+}
+
+func (x *HoldUpdate) GetResource() string {
+	if x != nil {
+		return x.Resource
+	}
+	return ""
+}
+
+func (x *HoldUpdate) GetHolds() []*Hold {
+	if x != nil {
+		return x.Holds
+	}
+	return nil
+}
+
+func (x *HoldUpdate) GetPosition() uint64 {
+	if x != nil {
+		return x.Position
+	}
+	return 0
+}
+
+func (x *HoldUpdate) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
+}
+
+// Permit shows that the cluster expects a request. It is good once.
+type Permit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Must be the current seal.
+	Seal string `protobuf:"bytes,1,opt,name=seal,proto3" json:"seal,omitempty"`
+	// Must exceed the position of the resource's last permit.
+	Position      uint64 `protobuf:"varint,2,opt,name=position,proto3" json:"position,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Permit) Reset() {
+	*x = Permit{}
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Permit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Permit) ProtoMessage() {}
+
+func (x *Permit) ProtoReflect() protoreflect.Message {
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Permit.ProtoReflect.Descriptor instead.
+func (*Permit) Descriptor() ([]byte, []int) {
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *Permit) GetSeal() string {
+	if x != nil {
+		return x.Seal
+	}
+	return ""
+}
+
+func (x *Permit) GetPosition() uint64 {
+	if x != nil {
+		return x.Position
+	}
+	return 0
+}
+
 // ExecuteRequest holds the operation to queue.
 type ExecuteRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Op            *Op                    `protobuf:"bytes,1,opt,name=op,proto3" json:"op,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Op    *Op                    `protobuf:"bytes,1,opt,name=op,proto3" json:"op,omitempty"`
+	// Set if the cluster has granted a claim for the operation.
+	Permit        *Permit `protobuf:"bytes,2,opt,name=permit,proto3" json:"permit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ExecuteRequest) Reset() {
 	*x = ExecuteRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[5]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -558,7 +768,7 @@ func (x *ExecuteRequest) String() string {
 func (*ExecuteRequest) ProtoMessage() {}
 
 func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[5]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -571,12 +781,19 @@ func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{5}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ExecuteRequest) GetOp() *Op {
 	if x != nil {
 		return x.Op
+	}
+	return nil
+}
+
+func (x *ExecuteRequest) GetPermit() *Permit {
+	if x != nil {
+		return x.Permit
 	}
 	return nil
 }
@@ -591,7 +808,7 @@ type ExecuteResponse struct {
 
 func (x *ExecuteResponse) Reset() {
 	*x = ExecuteResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[6]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -603,7 +820,7 @@ func (x *ExecuteResponse) String() string {
 func (*ExecuteResponse) ProtoMessage() {}
 
 func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[6]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -616,7 +833,7 @@ func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{6}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ExecuteResponse) GetCallId() int64 {
@@ -638,7 +855,7 @@ type CancelRequest struct {
 
 func (x *CancelRequest) Reset() {
 	*x = CancelRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[7]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -650,7 +867,7 @@ func (x *CancelRequest) String() string {
 func (*CancelRequest) ProtoMessage() {}
 
 func (x *CancelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[7]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -663,7 +880,7 @@ func (x *CancelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRequest.ProtoReflect.Descriptor instead.
 func (*CancelRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{7}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CancelRequest) GetResource() string {
@@ -697,7 +914,7 @@ type CancelResponse struct {
 
 func (x *CancelResponse) Reset() {
 	*x = CancelResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[8]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -709,7 +926,7 @@ func (x *CancelResponse) String() string {
 func (*CancelResponse) ProtoMessage() {}
 
 func (x *CancelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[8]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -722,7 +939,7 @@ func (x *CancelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelResponse.ProtoReflect.Descriptor instead.
 func (*CancelResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{8}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CancelResponse) GetKnown() bool {
@@ -744,7 +961,7 @@ type ForgetRequest struct {
 
 func (x *ForgetRequest) Reset() {
 	*x = ForgetRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[9]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -756,7 +973,7 @@ func (x *ForgetRequest) String() string {
 func (*ForgetRequest) ProtoMessage() {}
 
 func (x *ForgetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[9]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -769,7 +986,7 @@ func (x *ForgetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetRequest.ProtoReflect.Descriptor instead.
 func (*ForgetRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{9}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ForgetRequest) GetResource() string {
@@ -795,7 +1012,7 @@ type ForgetResponse struct {
 
 func (x *ForgetResponse) Reset() {
 	*x = ForgetResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[10]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -807,7 +1024,7 @@ func (x *ForgetResponse) String() string {
 func (*ForgetResponse) ProtoMessage() {}
 
 func (x *ForgetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[10]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -820,32 +1037,33 @@ func (x *ForgetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetResponse.ProtoReflect.Descriptor instead.
 func (*ForgetResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{10}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{13}
 }
 
-// ExpectArrivalRequest names the resource that is migrating.
-type ExpectArrivalRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Resource      string                 `protobuf:"bytes,1,opt,name=resource,proto3" json:"resource,omitempty"`
+// SealRequest asks for a new seal.
+type SealRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// An opaque value that is returned with the update.
+	Tag           string `protobuf:"bytes,1,opt,name=tag,proto3" json:"tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ExpectArrivalRequest) Reset() {
-	*x = ExpectArrivalRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[11]
+func (x *SealRequest) Reset() {
+	*x = SealRequest{}
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ExpectArrivalRequest) String() string {
+func (x *SealRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ExpectArrivalRequest) ProtoMessage() {}
+func (*SealRequest) ProtoMessage() {}
 
-func (x *ExpectArrivalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[11]
+func (x *SealRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -856,40 +1074,139 @@ func (x *ExpectArrivalRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ExpectArrivalRequest.ProtoReflect.Descriptor instead.
-func (*ExpectArrivalRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{11}
+// Deprecated: Use SealRequest.ProtoReflect.Descriptor instead.
+func (*SealRequest) Descriptor() ([]byte, []int) {
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{14}
 }
 
-func (x *ExpectArrivalRequest) GetResource() string {
+func (x *SealRequest) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
+}
+
+// SealResponse is empty.
+type SealResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SealResponse) Reset() {
+	*x = SealResponse{}
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SealResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SealResponse) ProtoMessage() {}
+
+func (x *SealResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SealResponse.ProtoReflect.Descriptor instead.
+func (*SealResponse) Descriptor() ([]byte, []int) {
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{15}
+}
+
+// PinRequest describes a live migration to this node.
+type PinRequest struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Permit   *Permit                `protobuf:"bytes,1,opt,name=permit,proto3" json:"permit,omitempty"`
+	Resource string                 `protobuf:"bytes,2,opt,name=resource,proto3" json:"resource,omitempty"`
+	// The node that the resource comes from. Empty removes the resource's pins.
+	Source        string `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PinRequest) Reset() {
+	*x = PinRequest{}
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PinRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PinRequest) ProtoMessage() {}
+
+func (x *PinRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PinRequest.ProtoReflect.Descriptor instead.
+func (*PinRequest) Descriptor() ([]byte, []int) {
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *PinRequest) GetPermit() *Permit {
+	if x != nil {
+		return x.Permit
+	}
+	return nil
+}
+
+func (x *PinRequest) GetResource() string {
 	if x != nil {
 		return x.Resource
 	}
 	return ""
 }
 
-// ExpectArrivalResponse is empty.
-type ExpectArrivalResponse struct {
+func (x *PinRequest) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
+// PinResponse is empty.
+type PinResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ExpectArrivalResponse) Reset() {
-	*x = ExpectArrivalResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[12]
+func (x *PinResponse) Reset() {
+	*x = PinResponse{}
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ExpectArrivalResponse) String() string {
+func (x *PinResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ExpectArrivalResponse) ProtoMessage() {}
+func (*PinResponse) ProtoMessage() {}
 
-func (x *ExpectArrivalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[12]
+func (x *PinResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -900,9 +1217,9 @@ func (x *ExpectArrivalResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ExpectArrivalResponse.ProtoReflect.Descriptor instead.
-func (*ExpectArrivalResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{12}
+// Deprecated: Use PinResponse.ProtoReflect.Descriptor instead.
+func (*PinResponse) Descriptor() ([]byte, []int) {
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{17}
 }
 
 // SetUnitsRequest holds the agent types of all systemd, service and lsb resources in the
@@ -916,7 +1233,7 @@ type SetUnitsRequest struct {
 
 func (x *SetUnitsRequest) Reset() {
 	*x = SetUnitsRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[13]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -928,7 +1245,7 @@ func (x *SetUnitsRequest) String() string {
 func (*SetUnitsRequest) ProtoMessage() {}
 
 func (x *SetUnitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[13]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -941,7 +1258,7 @@ func (x *SetUnitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUnitsRequest.ProtoReflect.Descriptor instead.
 func (*SetUnitsRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{13}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetUnitsRequest) GetTypes() []string {
@@ -960,7 +1277,7 @@ type SetUnitsResponse struct {
 
 func (x *SetUnitsResponse) Reset() {
 	*x = SetUnitsResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[14]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -972,7 +1289,7 @@ func (x *SetUnitsResponse) String() string {
 func (*SetUnitsResponse) ProtoMessage() {}
 
 func (x *SetUnitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[14]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -985,19 +1302,21 @@ func (x *SetUnitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUnitsResponse.ProtoReflect.Descriptor instead.
 func (*SetUnitsResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{14}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{19}
 }
 
-// WatchRequest is empty.
+// WatchRequest selects what a watch delivers.
 type WatchRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Also delivers the updates of holds, each before the result that caused it.
+	WithHolds     bool `protobuf:"varint,1,opt,name=with_holds,json=withHolds,proto3" json:"with_holds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[15]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1009,7 +1328,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[15]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1022,10 +1341,17 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{15}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{20}
 }
 
-// WatchResponse is either a snapshot, which is sent once at the start, or a result.
+func (x *WatchRequest) GetWithHolds() bool {
+	if x != nil {
+		return x.WithHolds
+	}
+	return false
+}
+
+// WatchResponse is a snapshot, which is sent once at the start, a result or an update.
 type WatchResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The content of the response.
@@ -1034,6 +1360,7 @@ type WatchResponse struct {
 	//
 	//	*WatchResponse_Snapshot
 	//	*WatchResponse_Result
+	//	*WatchResponse_Update
 	Event         isWatchResponse_Event `protobuf_oneof:"event"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1041,7 +1368,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[16]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1053,7 +1380,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[16]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1066,7 +1393,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{16}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *WatchResponse) GetEvent() isWatchResponse_Event {
@@ -1094,6 +1421,15 @@ func (x *WatchResponse) GetResult() *Result {
 	return nil
 }
 
+func (x *WatchResponse) GetUpdate() *HoldUpdate {
+	if x != nil {
+		if x, ok := x.Event.(*WatchResponse_Update); ok {
+			return x.Update
+		}
+	}
+	return nil
+}
+
 type isWatchResponse_Event interface {
 	isWatchResponse_Event()
 }
@@ -1106,9 +1442,15 @@ type WatchResponse_Result struct {
 	Result *Result `protobuf:"bytes,2,opt,name=result,proto3,oneof"`
 }
 
+type WatchResponse_Update struct {
+	Update *HoldUpdate `protobuf:"bytes,3,opt,name=update,proto3,oneof"`
+}
+
 func (*WatchResponse_Snapshot) isWatchResponse_Event() {}
 
 func (*WatchResponse_Result) isWatchResponse_Event() {}
+
+func (*WatchResponse_Update) isWatchResponse_Event() {}
 
 // MetadataRequest names an agent.
 type MetadataRequest struct {
@@ -1120,7 +1462,7 @@ type MetadataRequest struct {
 
 func (x *MetadataRequest) Reset() {
 	*x = MetadataRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[17]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1132,7 +1474,7 @@ func (x *MetadataRequest) String() string {
 func (*MetadataRequest) ProtoMessage() {}
 
 func (x *MetadataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[17]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1145,7 +1487,7 @@ func (x *MetadataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetadataRequest.ProtoReflect.Descriptor instead.
 func (*MetadataRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{17}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *MetadataRequest) GetAgent() *Agent {
@@ -1165,7 +1507,7 @@ type MetadataResponse struct {
 
 func (x *MetadataResponse) Reset() {
 	*x = MetadataResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[18]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1177,7 +1519,7 @@ func (x *MetadataResponse) String() string {
 func (*MetadataResponse) ProtoMessage() {}
 
 func (x *MetadataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[18]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1190,7 +1532,7 @@ func (x *MetadataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetadataResponse.ProtoReflect.Descriptor instead.
 func (*MetadataResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{18}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *MetadataResponse) GetXml() string {
@@ -1211,7 +1553,7 @@ type AgentsRequest struct {
 
 func (x *AgentsRequest) Reset() {
 	*x = AgentsRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[19]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1223,7 +1565,7 @@ func (x *AgentsRequest) String() string {
 func (*AgentsRequest) ProtoMessage() {}
 
 func (x *AgentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[19]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1236,7 +1578,7 @@ func (x *AgentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentsRequest.ProtoReflect.Descriptor instead.
 func (*AgentsRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{19}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AgentsRequest) GetClass() string {
@@ -1263,7 +1605,7 @@ type ProvidersRequest struct {
 
 func (x *ProvidersRequest) Reset() {
 	*x = ProvidersRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[20]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1275,7 +1617,7 @@ func (x *ProvidersRequest) String() string {
 func (*ProvidersRequest) ProtoMessage() {}
 
 func (x *ProvidersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[20]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1288,7 +1630,7 @@ func (x *ProvidersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProvidersRequest.ProtoReflect.Descriptor instead.
 func (*ProvidersRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{20}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ProvidersRequest) GetType() string {
@@ -1307,7 +1649,7 @@ type ClassesRequest struct {
 
 func (x *ClassesRequest) Reset() {
 	*x = ClassesRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[21]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1319,7 +1661,7 @@ func (x *ClassesRequest) String() string {
 func (*ClassesRequest) ProtoMessage() {}
 
 func (x *ClassesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[21]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1332,7 +1674,7 @@ func (x *ClassesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClassesRequest.ProtoReflect.Descriptor instead.
 func (*ClassesRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{21}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{26}
 }
 
 // NamesResponse is a sorted list of names.
@@ -1345,7 +1687,7 @@ type NamesResponse struct {
 
 func (x *NamesResponse) Reset() {
 	*x = NamesResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[22]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1357,7 +1699,7 @@ func (x *NamesResponse) String() string {
 func (*NamesResponse) ProtoMessage() {}
 
 func (x *NamesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[22]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1370,7 +1712,7 @@ func (x *NamesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamesResponse.ProtoReflect.Descriptor instead.
 func (*NamesResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{22}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *NamesResponse) GetNames() []string {
@@ -1405,7 +1747,7 @@ type FenceRequest struct {
 
 func (x *FenceRequest) Reset() {
 	*x = FenceRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[23]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1417,7 +1759,7 @@ func (x *FenceRequest) String() string {
 func (*FenceRequest) ProtoMessage() {}
 
 func (x *FenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[23]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1430,7 +1772,7 @@ func (x *FenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FenceRequest.ProtoReflect.Descriptor instead.
 func (*FenceRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{23}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *FenceRequest) GetDevice() string {
@@ -1505,7 +1847,7 @@ type FenceResponse struct {
 
 func (x *FenceResponse) Reset() {
 	*x = FenceResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[24]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1517,7 +1859,7 @@ func (x *FenceResponse) String() string {
 func (*FenceResponse) ProtoMessage() {}
 
 func (x *FenceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[24]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1530,7 +1872,7 @@ func (x *FenceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FenceResponse.ProtoReflect.Descriptor instead.
 func (*FenceResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{24}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *FenceResponse) GetExitCode() int32 {
@@ -1570,7 +1912,7 @@ type ResetRequest struct {
 
 func (x *ResetRequest) Reset() {
 	*x = ResetRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[25]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1582,7 +1924,7 @@ func (x *ResetRequest) String() string {
 func (*ResetRequest) ProtoMessage() {}
 
 func (x *ResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[25]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1595,7 +1937,7 @@ func (x *ResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetRequest.ProtoReflect.Descriptor instead.
 func (*ResetRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{25}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{30}
 }
 
 // ResetResponse is empty.
@@ -1607,7 +1949,7 @@ type ResetResponse struct {
 
 func (x *ResetResponse) Reset() {
 	*x = ResetResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[26]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1619,7 +1961,7 @@ func (x *ResetResponse) String() string {
 func (*ResetResponse) ProtoMessage() {}
 
 func (x *ResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[26]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1632,7 +1974,7 @@ func (x *ResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetResponse.ProtoReflect.Descriptor instead.
 func (*ResetResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{26}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{31}
 }
 
 // AlertRequest is an event for one alert agent.
@@ -1652,7 +1994,7 @@ type AlertRequest struct {
 
 func (x *AlertRequest) Reset() {
 	*x = AlertRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[27]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1664,7 +2006,7 @@ func (x *AlertRequest) String() string {
 func (*AlertRequest) ProtoMessage() {}
 
 func (x *AlertRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[27]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1677,7 +2019,7 @@ func (x *AlertRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertRequest.ProtoReflect.Descriptor instead.
 func (*AlertRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{27}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AlertRequest) GetId() string {
@@ -1717,7 +2059,7 @@ type AlertResponse struct {
 
 func (x *AlertResponse) Reset() {
 	*x = AlertResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[28]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1729,7 +2071,7 @@ func (x *AlertResponse) String() string {
 func (*AlertResponse) ProtoMessage() {}
 
 func (x *AlertResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[28]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1742,7 +2084,7 @@ func (x *AlertResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertResponse.ProtoReflect.Descriptor instead.
 func (*AlertResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{28}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{33}
 }
 
 // FeedRequest sets the watchdog's timeout.
@@ -1758,7 +2100,7 @@ type FeedRequest struct {
 
 func (x *FeedRequest) Reset() {
 	*x = FeedRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[29]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1770,7 +2112,7 @@ func (x *FeedRequest) String() string {
 func (*FeedRequest) ProtoMessage() {}
 
 func (x *FeedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[29]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1783,7 +2125,7 @@ func (x *FeedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedRequest.ProtoReflect.Descriptor instead.
 func (*FeedRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{29}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *FeedRequest) GetTimeout() *durationpb.Duration {
@@ -1810,7 +2152,7 @@ type FeedResponse struct {
 
 func (x *FeedResponse) Reset() {
 	*x = FeedResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[30]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1822,7 +2164,7 @@ func (x *FeedResponse) String() string {
 func (*FeedResponse) ProtoMessage() {}
 
 func (x *FeedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[30]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1835,7 +2177,7 @@ func (x *FeedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedResponse.ProtoReflect.Descriptor instead.
 func (*FeedResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{30}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *FeedResponse) GetName() string {
@@ -1864,7 +2206,7 @@ type VouchRequest struct {
 
 func (x *VouchRequest) Reset() {
 	*x = VouchRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[31]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1876,7 +2218,7 @@ func (x *VouchRequest) String() string {
 func (*VouchRequest) ProtoMessage() {}
 
 func (x *VouchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[31]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1889,7 +2231,7 @@ func (x *VouchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchRequest.ProtoReflect.Descriptor instead.
 func (*VouchRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{31}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *VouchRequest) GetSound() bool {
@@ -1938,7 +2280,7 @@ type VouchResponse struct {
 
 func (x *VouchResponse) Reset() {
 	*x = VouchResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[32]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1950,7 +2292,7 @@ func (x *VouchResponse) String() string {
 func (*VouchResponse) ProtoMessage() {}
 
 func (x *VouchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[32]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1963,7 +2305,7 @@ func (x *VouchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchResponse.ProtoReflect.Descriptor instead.
 func (*VouchResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{32}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *VouchResponse) GetWatcher() string {
@@ -2009,14 +2351,16 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\x06queued\x18\t \x01(\v2\x19.google.protobuf.DurationR\x06queued\x12+\n" +
 	"\x03ran\x18\n" +
 	" \x01(\v2\x19.google.protobuf.DurationR\x03ran\x12\x12\n" +
-	"\x04lost\x18\v \x01(\bR\x04lost\"\xe7\x01\n" +
+	"\x04lost\x18\v \x01(\bR\x04lost\"\x86\x02\n" +
 	"\bSnapshot\x12\x12\n" +
 	"\x04boot\x18\x01 \x01(\tR\x04boot\x12)\n" +
 	"\aresults\x18\x02 \x03(\v2\x0f.lrmd.v1.ResultR\aresults\x12)\n" +
 	"\trecurring\x18\x03 \x03(\v2\v.lrmd.v1.OpR\trecurring\x12(\n" +
 	"\tin_flight\x18\x04 \x03(\v2\v.lrmd.v1.OpR\binFlight\x12\x16\n" +
 	"\x06strays\x18\x05 \x03(\tR\x06strays\x12/\n" +
-	"\tinstances\x18\x06 \x03(\v2\x11.lrmd.v1.InstanceR\tinstances\"\xfa\x03\n" +
+	"\tinstances\x18\x06 \x03(\v2\x11.lrmd.v1.InstanceR\tinstances\x12\x1d\n" +
+	"\n" +
+	"with_holds\x18\a \x01(\bR\twithHolds\"\xfa\x03\n" +
 	"\bInstance\x12\x1a\n" +
 	"\bresource\x18\x01 \x01(\tR\bresource\x12$\n" +
 	"\x05agent\x18\x02 \x01(\v2\x0e.lrmd.v1.AgentR\x05agent\x125\n" +
@@ -2034,9 +2378,24 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
 	"\vProbedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"-\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"J\n" +
+	"\x04Hold\x12\x1a\n" +
+	"\bresource\x18\x01 \x01(\tR\bresource\x12\x12\n" +
+	"\x04role\x18\x02 \x01(\rR\x04role\x12\x12\n" +
+	"\x04peer\x18\x03 \x01(\tR\x04peer\"\x8f\x01\n" +
+	"\n" +
+	"HoldUpdate\x12\x12\n" +
+	"\x04seal\x18\x01 \x01(\tR\x04seal\x12\x1a\n" +
+	"\bresource\x18\x02 \x01(\tR\bresource\x12#\n" +
+	"\x05holds\x18\x03 \x03(\v2\r.lrmd.v1.HoldR\x05holds\x12\x1a\n" +
+	"\bposition\x18\x04 \x01(\x04R\bposition\x12\x10\n" +
+	"\x03tag\x18\x05 \x01(\tR\x03tag\"8\n" +
+	"\x06Permit\x12\x12\n" +
+	"\x04seal\x18\x01 \x01(\tR\x04seal\x12\x1a\n" +
+	"\bposition\x18\x02 \x01(\x04R\bposition\"V\n" +
 	"\x0eExecuteRequest\x12\x1b\n" +
-	"\x02op\x18\x01 \x01(\v2\v.lrmd.v1.OpR\x02op\"*\n" +
+	"\x02op\x18\x01 \x01(\v2\v.lrmd.v1.OpR\x02op\x12'\n" +
+	"\x06permit\x18\x02 \x01(\v2\x0f.lrmd.v1.PermitR\x06permit\"*\n" +
 	"\x0fExecuteResponse\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\x03R\x06callId\"z\n" +
 	"\rCancelRequest\x12\x1a\n" +
@@ -2048,17 +2407,26 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\rForgetRequest\x12\x1a\n" +
 	"\bresource\x18\x01 \x01(\tR\bresource\x12\x16\n" +
 	"\x06disown\x18\x02 \x01(\bR\x06disown\"\x10\n" +
-	"\x0eForgetResponse\"2\n" +
-	"\x14ExpectArrivalRequest\x12\x1a\n" +
-	"\bresource\x18\x01 \x01(\tR\bresource\"\x17\n" +
-	"\x15ExpectArrivalResponse\"'\n" +
+	"\x0eForgetResponse\"\x1f\n" +
+	"\vSealRequest\x12\x10\n" +
+	"\x03tag\x18\x01 \x01(\tR\x03tag\"\x0e\n" +
+	"\fSealResponse\"i\n" +
+	"\n" +
+	"PinRequest\x12'\n" +
+	"\x06permit\x18\x01 \x01(\v2\x0f.lrmd.v1.PermitR\x06permit\x12\x1a\n" +
+	"\bresource\x18\x02 \x01(\tR\bresource\x12\x16\n" +
+	"\x06source\x18\x03 \x01(\tR\x06source\"\r\n" +
+	"\vPinResponse\"'\n" +
 	"\x0fSetUnitsRequest\x12\x14\n" +
 	"\x05types\x18\x01 \x03(\tR\x05types\"\x12\n" +
-	"\x10SetUnitsResponse\"\x0e\n" +
-	"\fWatchRequest\"t\n" +
+	"\x10SetUnitsResponse\"-\n" +
+	"\fWatchRequest\x12\x1d\n" +
+	"\n" +
+	"with_holds\x18\x01 \x01(\bR\twithHolds\"\xa3\x01\n" +
 	"\rWatchResponse\x12/\n" +
 	"\bsnapshot\x18\x01 \x01(\v2\x11.lrmd.v1.SnapshotH\x00R\bsnapshot\x12)\n" +
-	"\x06result\x18\x02 \x01(\v2\x0f.lrmd.v1.ResultH\x00R\x06resultB\a\n" +
+	"\x06result\x18\x02 \x01(\v2\x0f.lrmd.v1.ResultH\x00R\x06result\x12-\n" +
+	"\x06update\x18\x03 \x01(\v2\x13.lrmd.v1.HoldUpdateH\x00R\x06updateB\a\n" +
 	"\x05event\"7\n" +
 	"\x0fMetadataRequest\x12$\n" +
 	"\x05agent\x18\x01 \x01(\v2\x0e.lrmd.v1.AgentR\x05agent\"$\n" +
@@ -2127,9 +2495,10 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\x05Reset\x12\x15.lrmd.v1.ResetRequest\x1a\x16.lrmd.v1.ResetResponse\x126\n" +
 	"\x05Alert\x12\x15.lrmd.v1.AlertRequest\x1a\x16.lrmd.v1.AlertResponse\x123\n" +
 	"\x04Feed\x12\x14.lrmd.v1.FeedRequest\x1a\x15.lrmd.v1.FeedResponse\x126\n" +
-	"\x05Vouch\x12\x15.lrmd.v1.VouchRequest\x1a\x16.lrmd.v1.VouchResponse2\x9a\x01\n" +
-	"\aNotices\x12N\n" +
-	"\rExpectArrival\x12\x1d.lrmd.v1.ExpectArrivalRequest\x1a\x1e.lrmd.v1.ExpectArrivalResponse\x12?\n" +
+	"\x05Vouch\x12\x15.lrmd.v1.VouchRequest\x1a\x16.lrmd.v1.VouchResponse2\xb1\x01\n" +
+	"\aNotices\x123\n" +
+	"\x04Seal\x12\x14.lrmd.v1.SealRequest\x1a\x15.lrmd.v1.SealResponse\x120\n" +
+	"\x03Pin\x12\x13.lrmd.v1.PinRequest\x1a\x14.lrmd.v1.PinResponse\x12?\n" +
 	"\bSetUnits\x12\x18.lrmd.v1.SetUnitsRequest\x1a\x19.lrmd.v1.SetUnitsResponseB1Z/github.com/quorate/quorate/proto/lrmd/v1;lrmdv1b\x06proto3"
 
 var (
@@ -2144,117 +2513,128 @@ func file_lrmd_v1_lrmd_proto_rawDescGZIP() []byte {
 	return file_lrmd_v1_lrmd_proto_rawDescData
 }
 
-var file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
 var file_lrmd_v1_lrmd_proto_goTypes = []any{
 	(*Agent)(nil),                 // 0: lrmd.v1.Agent
 	(*Op)(nil),                    // 1: lrmd.v1.Op
 	(*Result)(nil),                // 2: lrmd.v1.Result
 	(*Snapshot)(nil),              // 3: lrmd.v1.Snapshot
 	(*Instance)(nil),              // 4: lrmd.v1.Instance
-	(*ExecuteRequest)(nil),        // 5: lrmd.v1.ExecuteRequest
-	(*ExecuteResponse)(nil),       // 6: lrmd.v1.ExecuteResponse
-	(*CancelRequest)(nil),         // 7: lrmd.v1.CancelRequest
-	(*CancelResponse)(nil),        // 8: lrmd.v1.CancelResponse
-	(*ForgetRequest)(nil),         // 9: lrmd.v1.ForgetRequest
-	(*ForgetResponse)(nil),        // 10: lrmd.v1.ForgetResponse
-	(*ExpectArrivalRequest)(nil),  // 11: lrmd.v1.ExpectArrivalRequest
-	(*ExpectArrivalResponse)(nil), // 12: lrmd.v1.ExpectArrivalResponse
-	(*SetUnitsRequest)(nil),       // 13: lrmd.v1.SetUnitsRequest
-	(*SetUnitsResponse)(nil),      // 14: lrmd.v1.SetUnitsResponse
-	(*WatchRequest)(nil),          // 15: lrmd.v1.WatchRequest
-	(*WatchResponse)(nil),         // 16: lrmd.v1.WatchResponse
-	(*MetadataRequest)(nil),       // 17: lrmd.v1.MetadataRequest
-	(*MetadataResponse)(nil),      // 18: lrmd.v1.MetadataResponse
-	(*AgentsRequest)(nil),         // 19: lrmd.v1.AgentsRequest
-	(*ProvidersRequest)(nil),      // 20: lrmd.v1.ProvidersRequest
-	(*ClassesRequest)(nil),        // 21: lrmd.v1.ClassesRequest
-	(*NamesResponse)(nil),         // 22: lrmd.v1.NamesResponse
-	(*FenceRequest)(nil),          // 23: lrmd.v1.FenceRequest
-	(*FenceResponse)(nil),         // 24: lrmd.v1.FenceResponse
-	(*ResetRequest)(nil),          // 25: lrmd.v1.ResetRequest
-	(*ResetResponse)(nil),         // 26: lrmd.v1.ResetResponse
-	(*AlertRequest)(nil),          // 27: lrmd.v1.AlertRequest
-	(*AlertResponse)(nil),         // 28: lrmd.v1.AlertResponse
-	(*FeedRequest)(nil),           // 29: lrmd.v1.FeedRequest
-	(*FeedResponse)(nil),          // 30: lrmd.v1.FeedResponse
-	(*VouchRequest)(nil),          // 31: lrmd.v1.VouchRequest
-	(*VouchResponse)(nil),         // 32: lrmd.v1.VouchResponse
-	nil,                           // 33: lrmd.v1.Op.ParamsEntry
-	nil,                           // 34: lrmd.v1.Instance.ParamsEntry
-	nil,                           // 35: lrmd.v1.Instance.ReloadedEntry
-	nil,                           // 36: lrmd.v1.Instance.ProbedEntry
-	nil,                           // 37: lrmd.v1.FenceRequest.ParamsEntry
-	nil,                           // 38: lrmd.v1.AlertRequest.EnvEntry
-	(*durationpb.Duration)(nil),   // 39: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 40: google.protobuf.Timestamp
+	(*Hold)(nil),                  // 5: lrmd.v1.Hold
+	(*HoldUpdate)(nil),            // 6: lrmd.v1.HoldUpdate
+	(*Permit)(nil),                // 7: lrmd.v1.Permit
+	(*ExecuteRequest)(nil),        // 8: lrmd.v1.ExecuteRequest
+	(*ExecuteResponse)(nil),       // 9: lrmd.v1.ExecuteResponse
+	(*CancelRequest)(nil),         // 10: lrmd.v1.CancelRequest
+	(*CancelResponse)(nil),        // 11: lrmd.v1.CancelResponse
+	(*ForgetRequest)(nil),         // 12: lrmd.v1.ForgetRequest
+	(*ForgetResponse)(nil),        // 13: lrmd.v1.ForgetResponse
+	(*SealRequest)(nil),           // 14: lrmd.v1.SealRequest
+	(*SealResponse)(nil),          // 15: lrmd.v1.SealResponse
+	(*PinRequest)(nil),            // 16: lrmd.v1.PinRequest
+	(*PinResponse)(nil),           // 17: lrmd.v1.PinResponse
+	(*SetUnitsRequest)(nil),       // 18: lrmd.v1.SetUnitsRequest
+	(*SetUnitsResponse)(nil),      // 19: lrmd.v1.SetUnitsResponse
+	(*WatchRequest)(nil),          // 20: lrmd.v1.WatchRequest
+	(*WatchResponse)(nil),         // 21: lrmd.v1.WatchResponse
+	(*MetadataRequest)(nil),       // 22: lrmd.v1.MetadataRequest
+	(*MetadataResponse)(nil),      // 23: lrmd.v1.MetadataResponse
+	(*AgentsRequest)(nil),         // 24: lrmd.v1.AgentsRequest
+	(*ProvidersRequest)(nil),      // 25: lrmd.v1.ProvidersRequest
+	(*ClassesRequest)(nil),        // 26: lrmd.v1.ClassesRequest
+	(*NamesResponse)(nil),         // 27: lrmd.v1.NamesResponse
+	(*FenceRequest)(nil),          // 28: lrmd.v1.FenceRequest
+	(*FenceResponse)(nil),         // 29: lrmd.v1.FenceResponse
+	(*ResetRequest)(nil),          // 30: lrmd.v1.ResetRequest
+	(*ResetResponse)(nil),         // 31: lrmd.v1.ResetResponse
+	(*AlertRequest)(nil),          // 32: lrmd.v1.AlertRequest
+	(*AlertResponse)(nil),         // 33: lrmd.v1.AlertResponse
+	(*FeedRequest)(nil),           // 34: lrmd.v1.FeedRequest
+	(*FeedResponse)(nil),          // 35: lrmd.v1.FeedResponse
+	(*VouchRequest)(nil),          // 36: lrmd.v1.VouchRequest
+	(*VouchResponse)(nil),         // 37: lrmd.v1.VouchResponse
+	nil,                           // 38: lrmd.v1.Op.ParamsEntry
+	nil,                           // 39: lrmd.v1.Instance.ParamsEntry
+	nil,                           // 40: lrmd.v1.Instance.ReloadedEntry
+	nil,                           // 41: lrmd.v1.Instance.ProbedEntry
+	nil,                           // 42: lrmd.v1.FenceRequest.ParamsEntry
+	nil,                           // 43: lrmd.v1.AlertRequest.EnvEntry
+	(*durationpb.Duration)(nil),   // 44: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 45: google.protobuf.Timestamp
 }
 var file_lrmd_v1_lrmd_proto_depIdxs = []int32{
 	0,  // 0: lrmd.v1.Op.agent:type_name -> lrmd.v1.Agent
-	39, // 1: lrmd.v1.Op.interval:type_name -> google.protobuf.Duration
-	39, // 2: lrmd.v1.Op.timeout:type_name -> google.protobuf.Duration
-	39, // 3: lrmd.v1.Op.start_delay:type_name -> google.protobuf.Duration
-	33, // 4: lrmd.v1.Op.params:type_name -> lrmd.v1.Op.ParamsEntry
+	44, // 1: lrmd.v1.Op.interval:type_name -> google.protobuf.Duration
+	44, // 2: lrmd.v1.Op.timeout:type_name -> google.protobuf.Duration
+	44, // 3: lrmd.v1.Op.start_delay:type_name -> google.protobuf.Duration
+	38, // 4: lrmd.v1.Op.params:type_name -> lrmd.v1.Op.ParamsEntry
 	1,  // 5: lrmd.v1.Result.op:type_name -> lrmd.v1.Op
-	40, // 6: lrmd.v1.Result.started:type_name -> google.protobuf.Timestamp
-	40, // 7: lrmd.v1.Result.ended:type_name -> google.protobuf.Timestamp
-	39, // 8: lrmd.v1.Result.queued:type_name -> google.protobuf.Duration
-	39, // 9: lrmd.v1.Result.ran:type_name -> google.protobuf.Duration
+	45, // 6: lrmd.v1.Result.started:type_name -> google.protobuf.Timestamp
+	45, // 7: lrmd.v1.Result.ended:type_name -> google.protobuf.Timestamp
+	44, // 8: lrmd.v1.Result.queued:type_name -> google.protobuf.Duration
+	44, // 9: lrmd.v1.Result.ran:type_name -> google.protobuf.Duration
 	2,  // 10: lrmd.v1.Snapshot.results:type_name -> lrmd.v1.Result
 	1,  // 11: lrmd.v1.Snapshot.recurring:type_name -> lrmd.v1.Op
 	1,  // 12: lrmd.v1.Snapshot.in_flight:type_name -> lrmd.v1.Op
 	4,  // 13: lrmd.v1.Snapshot.instances:type_name -> lrmd.v1.Instance
 	0,  // 14: lrmd.v1.Instance.agent:type_name -> lrmd.v1.Agent
-	34, // 15: lrmd.v1.Instance.params:type_name -> lrmd.v1.Instance.ParamsEntry
-	35, // 16: lrmd.v1.Instance.reloaded:type_name -> lrmd.v1.Instance.ReloadedEntry
-	36, // 17: lrmd.v1.Instance.probed:type_name -> lrmd.v1.Instance.ProbedEntry
-	1,  // 18: lrmd.v1.ExecuteRequest.op:type_name -> lrmd.v1.Op
-	39, // 19: lrmd.v1.CancelRequest.interval:type_name -> google.protobuf.Duration
-	3,  // 20: lrmd.v1.WatchResponse.snapshot:type_name -> lrmd.v1.Snapshot
-	2,  // 21: lrmd.v1.WatchResponse.result:type_name -> lrmd.v1.Result
-	0,  // 22: lrmd.v1.MetadataRequest.agent:type_name -> lrmd.v1.Agent
-	37, // 23: lrmd.v1.FenceRequest.params:type_name -> lrmd.v1.FenceRequest.ParamsEntry
-	39, // 24: lrmd.v1.FenceRequest.timeout:type_name -> google.protobuf.Duration
-	39, // 25: lrmd.v1.FenceRequest.deadline:type_name -> google.protobuf.Duration
-	38, // 26: lrmd.v1.AlertRequest.env:type_name -> lrmd.v1.AlertRequest.EnvEntry
-	39, // 27: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
-	39, // 28: lrmd.v1.FeedRequest.timeout:type_name -> google.protobuf.Duration
-	39, // 29: lrmd.v1.FeedRequest.deadline:type_name -> google.protobuf.Duration
-	39, // 30: lrmd.v1.VouchRequest.deadline:type_name -> google.protobuf.Duration
-	5,  // 31: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
-	7,  // 32: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
-	9,  // 33: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
-	15, // 34: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
-	17, // 35: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
-	19, // 36: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
-	20, // 37: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
-	21, // 38: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
-	23, // 39: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
-	25, // 40: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
-	27, // 41: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
-	29, // 42: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
-	31, // 43: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
-	11, // 44: lrmd.v1.Notices.ExpectArrival:input_type -> lrmd.v1.ExpectArrivalRequest
-	13, // 45: lrmd.v1.Notices.SetUnits:input_type -> lrmd.v1.SetUnitsRequest
-	6,  // 46: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
-	8,  // 47: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
-	10, // 48: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
-	16, // 49: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
-	18, // 50: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
-	22, // 51: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
-	22, // 52: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
-	22, // 53: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
-	24, // 54: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
-	26, // 55: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
-	28, // 56: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
-	30, // 57: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
-	32, // 58: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
-	12, // 59: lrmd.v1.Notices.ExpectArrival:output_type -> lrmd.v1.ExpectArrivalResponse
-	14, // 60: lrmd.v1.Notices.SetUnits:output_type -> lrmd.v1.SetUnitsResponse
-	46, // [46:61] is the sub-list for method output_type
-	31, // [31:46] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	39, // 15: lrmd.v1.Instance.params:type_name -> lrmd.v1.Instance.ParamsEntry
+	40, // 16: lrmd.v1.Instance.reloaded:type_name -> lrmd.v1.Instance.ReloadedEntry
+	41, // 17: lrmd.v1.Instance.probed:type_name -> lrmd.v1.Instance.ProbedEntry
+	5,  // 18: lrmd.v1.HoldUpdate.holds:type_name -> lrmd.v1.Hold
+	1,  // 19: lrmd.v1.ExecuteRequest.op:type_name -> lrmd.v1.Op
+	7,  // 20: lrmd.v1.ExecuteRequest.permit:type_name -> lrmd.v1.Permit
+	44, // 21: lrmd.v1.CancelRequest.interval:type_name -> google.protobuf.Duration
+	7,  // 22: lrmd.v1.PinRequest.permit:type_name -> lrmd.v1.Permit
+	3,  // 23: lrmd.v1.WatchResponse.snapshot:type_name -> lrmd.v1.Snapshot
+	2,  // 24: lrmd.v1.WatchResponse.result:type_name -> lrmd.v1.Result
+	6,  // 25: lrmd.v1.WatchResponse.update:type_name -> lrmd.v1.HoldUpdate
+	0,  // 26: lrmd.v1.MetadataRequest.agent:type_name -> lrmd.v1.Agent
+	42, // 27: lrmd.v1.FenceRequest.params:type_name -> lrmd.v1.FenceRequest.ParamsEntry
+	44, // 28: lrmd.v1.FenceRequest.timeout:type_name -> google.protobuf.Duration
+	44, // 29: lrmd.v1.FenceRequest.deadline:type_name -> google.protobuf.Duration
+	43, // 30: lrmd.v1.AlertRequest.env:type_name -> lrmd.v1.AlertRequest.EnvEntry
+	44, // 31: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
+	44, // 32: lrmd.v1.FeedRequest.timeout:type_name -> google.protobuf.Duration
+	44, // 33: lrmd.v1.FeedRequest.deadline:type_name -> google.protobuf.Duration
+	44, // 34: lrmd.v1.VouchRequest.deadline:type_name -> google.protobuf.Duration
+	8,  // 35: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
+	10, // 36: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
+	12, // 37: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
+	20, // 38: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
+	22, // 39: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
+	24, // 40: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
+	25, // 41: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
+	26, // 42: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
+	28, // 43: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
+	30, // 44: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
+	32, // 45: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
+	34, // 46: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
+	36, // 47: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
+	14, // 48: lrmd.v1.Notices.Seal:input_type -> lrmd.v1.SealRequest
+	16, // 49: lrmd.v1.Notices.Pin:input_type -> lrmd.v1.PinRequest
+	18, // 50: lrmd.v1.Notices.SetUnits:input_type -> lrmd.v1.SetUnitsRequest
+	9,  // 51: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
+	11, // 52: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
+	13, // 53: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
+	21, // 54: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
+	23, // 55: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
+	27, // 56: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
+	27, // 57: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
+	27, // 58: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
+	29, // 59: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
+	31, // 60: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
+	33, // 61: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
+	35, // 62: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
+	37, // 63: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
+	15, // 64: lrmd.v1.Notices.Seal:output_type -> lrmd.v1.SealResponse
+	17, // 65: lrmd.v1.Notices.Pin:output_type -> lrmd.v1.PinResponse
+	19, // 66: lrmd.v1.Notices.SetUnits:output_type -> lrmd.v1.SetUnitsResponse
+	51, // [51:67] is the sub-list for method output_type
+	35, // [35:51] is the sub-list for method input_type
+	35, // [35:35] is the sub-list for extension type_name
+	35, // [35:35] is the sub-list for extension extendee
+	0,  // [0:35] is the sub-list for field type_name
 }
 
 func init() { file_lrmd_v1_lrmd_proto_init() }
@@ -2262,9 +2642,10 @@ func file_lrmd_v1_lrmd_proto_init() {
 	if File_lrmd_v1_lrmd_proto != nil {
 		return
 	}
-	file_lrmd_v1_lrmd_proto_msgTypes[16].OneofWrappers = []any{
+	file_lrmd_v1_lrmd_proto_msgTypes[21].OneofWrappers = []any{
 		(*WatchResponse_Snapshot)(nil),
 		(*WatchResponse_Result)(nil),
+		(*WatchResponse_Update)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -2272,7 +2653,7 @@ func file_lrmd_v1_lrmd_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_lrmd_v1_lrmd_proto_rawDesc), len(file_lrmd_v1_lrmd_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   39,
+			NumMessages:   44,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

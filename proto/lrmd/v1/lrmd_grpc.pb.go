@@ -50,7 +50,7 @@ type ExecutorClient interface {
 	// Execute queues an operation and returns its call ID immediately. The result is
 	// delivered through Watch. It is safe to retry: a request with the same user_data,
 	// resource, action and interval runs only once and returns the original call ID.
-	// Errors: INVALID, BUSY, CLOSED.
+	// Errors: INVALID, BUSY, CLOSED, EXPIRED.
 	Execute(ctx context.Context, in *ExecuteRequest, opts ...grpc.CallOption) (*ExecuteResponse, error)
 	// Cancel cancels a recurring operation, or a one-shot operation that has not started.
 	// If the recurring operation is running, its agent is killed and waited for. The
@@ -244,7 +244,7 @@ type ExecutorServer interface {
 	// Execute queues an operation and returns its call ID immediately. The result is
 	// delivered through Watch. It is safe to retry: a request with the same user_data,
 	// resource, action and interval runs only once and returns the original call ID.
-	// Errors: INVALID, BUSY, CLOSED.
+	// Errors: INVALID, BUSY, CLOSED, EXPIRED.
 	Execute(context.Context, *ExecuteRequest) (*ExecuteResponse, error)
 	// Cancel cancels a recurring operation, or a one-shot operation that has not started.
 	// If the recurring operation is running, its agent is killed and waited for. The
@@ -644,20 +644,24 @@ var Executor_ServiceDesc = grpc.ServiceDesc{
 }
 
 const (
-	Notices_ExpectArrival_FullMethodName = "/lrmd.v1.Notices/ExpectArrival"
-	Notices_SetUnits_FullMethodName      = "/lrmd.v1.Notices/SetUnits"
+	Notices_Seal_FullMethodName     = "/lrmd.v1.Notices/Seal"
+	Notices_Pin_FullMethodName      = "/lrmd.v1.Notices/Pin"
+	Notices_SetUnits_FullMethodName = "/lrmd.v1.Notices/SetUnits"
 )
 
 // NoticesClient is the client API for Notices service.
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Notices informs the executor of resources for which it has run no operation yet. It is
+// Notices informs the executor of what the cluster expects of it. It is
 // served on the same socket as Executor.
 type NoticesClient interface {
-	// ExpectArrival records that a live migration may bring a resource to this node. The resource
-	// is listed as an instance until a new result shows its state. It is safe to retry.
-	ExpectArrival(ctx context.Context, in *ExpectArrivalRequest, opts ...grpc.CallOption) (*ExpectArrivalResponse, error)
+	// Seal makes all existing permits expire. The watchers that have asked for holds then get
+	// an update that lists all holds.
+	Seal(ctx context.Context, in *SealRequest, opts ...grpc.CallOption) (*SealResponse, error)
+	// Pin records that a live migration may bring a resource to this node, or that it no
+	// longer can. Errors: INVALID, BUSY, CLOSED, EXPIRED.
+	Pin(ctx context.Context, in *PinRequest, opts ...grpc.CallOption) (*PinResponse, error)
 	// SetUnits replaces the list of the configured resources that can be systemd units. The
 	// executor keeps the list until it exits. It is safe to retry.
 	SetUnits(ctx context.Context, in *SetUnitsRequest, opts ...grpc.CallOption) (*SetUnitsResponse, error)
@@ -671,10 +675,20 @@ func NewNoticesClient(cc grpc.ClientConnInterface) NoticesClient {
 	return &noticesClient{cc}
 }
 
-func (c *noticesClient) ExpectArrival(ctx context.Context, in *ExpectArrivalRequest, opts ...grpc.CallOption) (*ExpectArrivalResponse, error) {
+func (c *noticesClient) Seal(ctx context.Context, in *SealRequest, opts ...grpc.CallOption) (*SealResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(ExpectArrivalResponse)
-	err := c.cc.Invoke(ctx, Notices_ExpectArrival_FullMethodName, in, out, cOpts...)
+	out := new(SealResponse)
+	err := c.cc.Invoke(ctx, Notices_Seal_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *noticesClient) Pin(ctx context.Context, in *PinRequest, opts ...grpc.CallOption) (*PinResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(PinResponse)
+	err := c.cc.Invoke(ctx, Notices_Pin_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -695,12 +709,15 @@ func (c *noticesClient) SetUnits(ctx context.Context, in *SetUnitsRequest, opts 
 // All implementations must embed UnimplementedNoticesServer
 // for forward compatibility.
 //
-// Notices informs the executor of resources for which it has run no operation yet. It is
+// Notices informs the executor of what the cluster expects of it. It is
 // served on the same socket as Executor.
 type NoticesServer interface {
-	// ExpectArrival records that a live migration may bring a resource to this node. The resource
-	// is listed as an instance until a new result shows its state. It is safe to retry.
-	ExpectArrival(context.Context, *ExpectArrivalRequest) (*ExpectArrivalResponse, error)
+	// Seal makes all existing permits expire. The watchers that have asked for holds then get
+	// an update that lists all holds.
+	Seal(context.Context, *SealRequest) (*SealResponse, error)
+	// Pin records that a live migration may bring a resource to this node, or that it no
+	// longer can. Errors: INVALID, BUSY, CLOSED, EXPIRED.
+	Pin(context.Context, *PinRequest) (*PinResponse, error)
 	// SetUnits replaces the list of the configured resources that can be systemd units. The
 	// executor keeps the list until it exits. It is safe to retry.
 	SetUnits(context.Context, *SetUnitsRequest) (*SetUnitsResponse, error)
@@ -714,8 +731,11 @@ type NoticesServer interface {
 // pointer dereference when methods are called.
 type UnimplementedNoticesServer struct{}
 
-func (UnimplementedNoticesServer) ExpectArrival(context.Context, *ExpectArrivalRequest) (*ExpectArrivalResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method ExpectArrival not implemented")
+func (UnimplementedNoticesServer) Seal(context.Context, *SealRequest) (*SealResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Seal not implemented")
+}
+func (UnimplementedNoticesServer) Pin(context.Context, *PinRequest) (*PinResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Pin not implemented")
 }
 func (UnimplementedNoticesServer) SetUnits(context.Context, *SetUnitsRequest) (*SetUnitsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SetUnits not implemented")
@@ -741,20 +761,38 @@ func RegisterNoticesServer(s grpc.ServiceRegistrar, srv NoticesServer) {
 	s.RegisterService(&Notices_ServiceDesc, srv)
 }
 
-func _Notices_ExpectArrival_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(ExpectArrivalRequest)
+func _Notices_Seal_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SealRequest)
 	if err := dec(in); err != nil {
 		return nil, err
 	}
 	if interceptor == nil {
-		return srv.(NoticesServer).ExpectArrival(ctx, in)
+		return srv.(NoticesServer).Seal(ctx, in)
 	}
 	info := &grpc.UnaryServerInfo{
 		Server:     srv,
-		FullMethod: Notices_ExpectArrival_FullMethodName,
+		FullMethod: Notices_Seal_FullMethodName,
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(NoticesServer).ExpectArrival(ctx, req.(*ExpectArrivalRequest))
+		return srv.(NoticesServer).Seal(ctx, req.(*SealRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Notices_Pin_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PinRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(NoticesServer).Pin(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Notices_Pin_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(NoticesServer).Pin(ctx, req.(*PinRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -785,8 +823,12 @@ var Notices_ServiceDesc = grpc.ServiceDesc{
 	HandlerType: (*NoticesServer)(nil),
 	Methods: []grpc.MethodDesc{
 		{
-			MethodName: "ExpectArrival",
-			Handler:    _Notices_ExpectArrival_Handler,
+			MethodName: "Seal",
+			Handler:    _Notices_Seal_Handler,
+		},
+		{
+			MethodName: "Pin",
+			Handler:    _Notices_Pin_Handler,
 		},
 		{
 			MethodName: "SetUnits",
