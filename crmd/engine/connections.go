@@ -82,17 +82,22 @@ func (e *Engine) deliver(ev messaging.Event) {
 			e.cfg.Log.Warn("dropping a message that cannot be decoded", "from", ev.From.Node, "error", err.Error())
 			return
 		}
-		e.post(step.Message{From: ev.From, Msg: m})
+		e.post(step.Message{From: ev.From, Msg: m, Transitional: ev.Transitional})
 	}
 }
 
 // runSender multicasts the queued messages in order. It drops a message if the group connection has ended. That is
 // safe, because the state machine then rejoins the group from the beginning.
 func (e *Engine) runSender(ctx context.Context) {
+	markSent := sync.OnceFunc(func() { close(e.sent) })
 	for {
 		m, ok := e.sends.pop(ctx)
 		if !ok {
 			return
+		}
+		if m == nil {
+			markSent()
+			continue
 		}
 		g := e.group.get()
 		if g == nil {
@@ -329,23 +334,29 @@ func (e *Engine) watchExecutor(ctx context.Context) {
 	}
 }
 
-// streamResults delivers an executor's snapshot and then its results to the state machine, until
-// the watch fails.
+// streamResults delivers an executor's snapshot and then its results and holds to the state machine,
+// until the watch fails.
 func (e *Engine) streamResults(ctx context.Context, on step.Machine, m *executorConn) (watched bool, err error) {
+	ctx, end := context.WithCancel(ctx)
+	defer end()
 	release := m.takeTurn()
-	w, err := m.Watch(ctx)
+	w, err := m.WatchHolds(ctx)
 	if err != nil {
 		release()
 		return false, err
 	}
 	defer w.Close()
+	m.endWatch.Store(&end)
 	e.post(step.LRMSnapshot{On: on, Snapshot: w.Snapshot()})
 	release()
 	for {
-		res, err := w.Next(ctx)
-		if err != nil {
+		switch ev, err := w.Next(ctx); {
+		case err != nil:
 			return true, err
+		case ev.Update != nil:
+			e.post(step.Holds{On: on, Update: *ev.Update})
+		default:
+			e.post(step.LRMResult{On: on, Result: *ev.Result})
 		}
-		e.post(step.LRMResult{On: on, Result: res})
 	}
 }

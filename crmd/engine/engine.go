@@ -19,6 +19,8 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/core"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/internal/roll"
+	"github.com/quorate/quorate/crmd/internal/terms"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
@@ -74,6 +76,11 @@ type Config struct {
 	// allowed to feed its watchdog. If the controller restarts, it can then keep feeding the
 	// watchdog until the saved lease expires. KeepLease may be nil.
 	KeepLease func(step.Lease)
+	// SaveMemory stores the roll call's memory, or else erases the stored copy. An error means that both have failed, and
+	// ends the controller. SaveMemory may be nil.
+	SaveMemory func(roll.Memory) error
+	// SaveTerms stores the terms durably. It may block, and may be nil.
+	SaveTerms func(terms.File) error
 	// StartStateDone records that a restarted controller must not apply Core.StartStandby again. It may be nil.
 	StartStateDone func()
 	// Feed feeds the watchdog and returns the watchdog's name. A timeout of 0 disarms the
@@ -113,9 +120,14 @@ type Engine struct {
 	// The flushed channel signals that the controller can leave the process group. It is
 	// closed once all CIB writes that were queued before the LeaveGroup action are done.
 	flushed chan struct{}
+	// The sent channel is the same for the messages that were queued before that action.
+	sent chan struct{}
+	// isHalted is set if no more actions may be executed. It is owned by the main loop.
+	isHalted bool
 
 	// The queues and state of the workers.
-	sends    *queue[*wire.Message]
+	sends    *queue[*wire.Message] // nil stands for the LeaveGroup action
+	terms    *queue[step.SaveTerms]
 	writes   *queue[step.Action]
 	vouching vouching
 	settings ringSettings
@@ -150,7 +162,7 @@ func New(cfg Config) *Engine {
 	return &Engine{
 		cfg: cfg, core: core.New(cfg.Core, step.Time{Mono: cfg.Clock.Now(), Wall: cfg.Clock.Wall()}), ctx: ctx, cancel: cancel,
 		events: make(chan func() step.Event, maxEvents), alive: make(chan struct{}),
-		done: make(chan struct{}), flushed: make(chan struct{}),
+		done: make(chan struct{}), flushed: make(chan struct{}), sent: make(chan struct{}), terms: newQueue[step.SaveTerms](),
 		sends: newQueue[*wire.Message](), writes: newQueue[step.Action](), execs: newKeyedRunner(),
 		executor: executor, machines: map[step.Machine]*executorConn{0: executor},
 		timers: map[string]*timer{}, replies: map[step.Token]chan step.Reply{}, queries: map[step.Token]evidenceQuery{},
@@ -172,6 +184,7 @@ func (e *Engine) Run(parent context.Context) error {
 	e.wg.Go(func() { e.runSender(ctx) })
 	e.wg.Go(func() { e.runWriter(ctx) })
 	e.wg.Go(func() { e.watchSilence(ctx) })
+	go e.runTermsWriter(ctx) // Run does not wait for it, because the disk may hang.
 	if e.cfg.Ping != nil {
 		for _, daemon := range step.Daemons() {
 			e.wg.Go(func() { e.watchDaemon(ctx, daemon) })
@@ -228,7 +241,7 @@ func (e *Engine) Health(ctx context.Context) error {
 // step passes an event to the state machine and executes the resulting actions.
 func (e *Engine) step(ev step.Event) {
 	for _, a := range e.core.Step(e.now(), ev) {
-		if !e.executeInquiry(a) {
+		if !e.isHalted && !e.executeInquiry(a) && !e.executeRoll(a) {
 			e.executeAction(a)
 		}
 	}
@@ -241,7 +254,7 @@ func (e *Engine) executeAction(a step.Action) {
 	case step.LeaveGroup:
 		e.cfg.Log.Info("leaving the cluster", "cause", x.Why)
 		e.leaving.Store(true)
-		e.checkOverflow(e.writes.push(x))
+		e.checkOverflow(e.writes.push(x) && e.sends.push(nil))
 		e.wg.Go(func() {
 			if x.Disarm {
 				e.disarm()
@@ -250,6 +263,7 @@ func (e *Engine) executeAction(a step.Action) {
 				e.releaseSBDWatcher(x.Detached)
 			}
 			e.awaitWrites()
+			e.awaitSends()
 			e.leaveGroup(cmp.Or(x.Err, errLeft))
 		})
 	case step.Send:
@@ -277,10 +291,6 @@ func (e *Engine) executeAction(a step.Action) {
 		e.enqueueCancellation(x)
 	case step.ForgetRsc:
 		e.enqueueJob(x.On, x.Resource, func(m *executorConn) { e.forget(m, x) })
-	case step.ExpectArrival:
-		e.enqueueJob(x.On, x.Resource, func(m *executorConn) {
-			e.inform(m, "a migration", func() error { return m.ExpectArrival(m.ctx, x.Resource) })
-		})
 	case step.SetUnits:
 		e.enqueueJob(x.On, "", func(m *executorConn) {
 			e.inform(m, "the configured systemd units", func() error { return m.SetUnits(m.ctx, x.Types) })
@@ -446,6 +456,19 @@ func (e *Engine) awaitWrites() {
 	case <-limit.C():
 		e.cfg.Log.Error("timed out writing this node's operation results to the CIB; leaving the cluster anyway",
 			"waited", stopTimeout)
+	}
+}
+
+// awaitSends waits until the queued messages have been passed to the messaging daemon, which orders them before the request
+// to leave the group. One of them tells the other nodes that they need not fence this node.
+func (e *Engine) awaitSends() {
+	limit := e.cfg.Clock.NewTimer(stopTimeout)
+	defer limit.Stop()
+	select {
+	case <-e.sent:
+	case <-e.ctx.Done():
+	case <-limit.C():
+		e.cfg.Log.Error("timed out telling the other nodes that this node is leaving; they may fence it", "waited", stopTimeout)
 	}
 }
 

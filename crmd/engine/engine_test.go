@@ -29,6 +29,7 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/internal/clock"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/hold"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pengine/sched"
@@ -348,6 +349,10 @@ func (w *resourceTracker) died(node string) {
 // fakeExecutor is an executor that records the state of its resources in the shared
 // [resourceTracker].
 type fakeExecutor struct {
+	lrmd.Executor
+	gate      hold.Gate
+	holds     hold.Ledger
+	seals     int
 	world     *resourceTracker
 	node      string
 	mu        sync.Mutex
@@ -360,8 +365,15 @@ type fakeExecutor struct {
 func (f *fakeExecutor) Execute(_ context.Context, op lrmd.Op) (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if op.Permit != (hold.Permit{}) {
+		if err := f.gate.Admit(op.Resource, op.Permit); err != nil {
+			return 0, err
+		}
+	}
 	f.calls++
 	call := f.calls
+	f.holds.Add(op.Holds()...)
+	f.announce(f.gate.Update(op.Resource, f.holds.Of(op.Resource)))
 	if op.Action == "start" {
 		f.world.set(op.Resource, f.node, true)
 	}
@@ -386,9 +398,30 @@ func (f *fakeExecutor) finish(op lrmd.Op, call int) {
 	if op.Interval > 0 {
 		f.recurring[key] = op
 	}
-	for _, w := range f.watches {
-		w.ch <- res
+	f.holds.Add(res.Found()...)
+	if op.Action == "stop" || op.Interval == 0 && res.ExitCode == 7 {
+		f.holds.Refute(op.Resource, hold.Active, hold.Promoted)
 	}
+	f.announce(f.gate.Update(op.Resource, f.holds.Of(op.Resource)))
+	for _, w := range f.watches {
+		w.ch <- lrmd.Event{Result: &res}
+	}
+}
+
+func (f *fakeExecutor) announce(u hold.Update) {
+	for _, w := range f.watches {
+		w.ch <- lrmd.Event{Update: &u}
+	}
+}
+
+func (f *fakeExecutor) Seal(_ context.Context, tag string) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.seals++
+	name := hold.Seal(fmt.Sprint(f.seals))
+	f.gate.Seal(name)
+	f.announce(hold.Update{Seal: name, Holds: f.holds.All(), Tag: tag})
+	return nil
 }
 
 func (f *fakeExecutor) Cancel(_ context.Context, rsc, action string, every time.Duration) (bool, error) {
@@ -408,10 +441,10 @@ func (f *fakeExecutor) Forget(_ context.Context, rsc string) error {
 	return nil
 }
 
-func (f *fakeExecutor) Watch(context.Context) (lrmd.Watch, error) {
+func (f *fakeExecutor) WatchHolds(context.Context) (lrmd.HoldWatch, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	w := &fakeWatch{snap: lrmd.Snapshot{Boot: "1"}, ch: make(chan lrmd.Result, 100)}
+	w := &fakeWatch{snap: lrmd.Snapshot{Boot: "1"}, ch: make(chan lrmd.Event, 1000)}
 	for _, k := range slices.Sorted(maps.Keys(f.results)) {
 		w.snap.Results = append(w.snap.Results, f.results[k])
 	}
@@ -432,9 +465,8 @@ func (f *fakeExecutor) Classes(context.Context) ([]string, error)               
 func (f *fakeExecutor) Disown(ctx context.Context, resource string) error {
 	return f.Forget(ctx, resource)
 }
-func (f *fakeExecutor) ExpectArrival(context.Context, string) error { return nil }
-func (f *fakeExecutor) SetUnits(context.Context, []string) error    { return nil }
-func (f *fakeExecutor) Close() error                                { return nil }
+func (f *fakeExecutor) SetUnits(context.Context, []string) error { return nil }
+func (f *fakeExecutor) Close() error                             { return nil }
 
 // An absentDetector refuses to watch for silent members.
 type absentDetector struct{ messaging.Detector }
@@ -445,17 +477,17 @@ func (absentDetector) WatchSilence(context.Context) (messaging.SilenceWatch, err
 
 type fakeWatch struct {
 	snap lrmd.Snapshot
-	ch   chan lrmd.Result
+	ch   chan lrmd.Event
 }
 
 func (w *fakeWatch) Snapshot() lrmd.Snapshot { return w.snap }
 
-func (w *fakeWatch) Next(ctx context.Context) (lrmd.Result, error) {
+func (w *fakeWatch) Next(ctx context.Context) (lrmd.Event, error) {
 	select {
 	case r := <-w.ch:
 		return r, nil
 	case <-ctx.Done():
-		return lrmd.Result{}, ctx.Err()
+		return lrmd.Event{}, ctx.Err()
 	}
 }
 

@@ -63,6 +63,7 @@ func TestControllerFlushesWritesBeforeLeaving(t *testing.T) {
 					Log:   slog.New(slog.DiscardHandler),
 				})
 				e.wg.Go(func() { e.runWriter(e.ctx) })
+				e.wg.Go(func() { e.runSender(e.ctx) })
 				began := time.Now()
 				e.executeAction(step.Write{Token: 1, Req: cib.Request{Op: cib.OpModify, Section: "status"}})
 				e.executeAction(step.Write{Token: 2, Req: cib.Request{Op: cib.OpModify, Section: "status"}})

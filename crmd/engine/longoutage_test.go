@@ -48,8 +48,8 @@ func (r *silentRemote) Cancel(context.Context, string, string, time.Duration) (b
 	return true, r.take("cancel")
 }
 
-func (r *silentRemote) Watch(context.Context) (lrmd.Watch, error) { return quietWatch{}, nil }
-func (r *silentRemote) Close() error                              { return nil }
+func (r *silentRemote) WatchHolds(context.Context) (lrmd.HoldWatch, error) { return quietWatch{}, nil }
+func (r *silentRemote) Close() error                                       { return nil }
 
 func (r *silentRemote) Session(ctx context.Context, _ func(), use func(context.Context)) (time.Duration, error) {
 	select {
@@ -62,9 +62,9 @@ func (r *silentRemote) Session(ctx context.Context, _ func(), use func(context.C
 
 type quietWatch struct{ emptyWatch }
 
-func (quietWatch) Next(ctx context.Context) (lrmd.Result, error) {
+func (quietWatch) Next(ctx context.Context) (lrmd.Event, error) {
 	<-ctx.Done()
-	return lrmd.Result{}, ctx.Err()
+	return lrmd.Event{}, ctx.Err()
 }
 
 // duringOutage sends requests to a remote node at the beginning of an outage. It returns the requests that arrived,

@@ -65,14 +65,16 @@ func TestFastReconnectionToMessagingDaemon(t *testing.T) {
 	}
 }
 
-// An absentExecutor is a fake executor that refuses all calls of Watch. It uses an absentBus to report the time of
+// An absentExecutor is a fake executor that refuses all calls of WatchHolds. It uses an absentBus to report the time of
 // the first call after the simulated outage.
 type absentExecutor struct {
 	lrmd.Executor
 	absence *absentBus
 }
 
-func (x absentExecutor) Watch(context.Context) (lrmd.Watch, error) { return nil, x.absence.refuse() }
+func (x absentExecutor) WatchHolds(context.Context) (lrmd.HoldWatch, error) {
+	return nil, x.absence.refuse()
+}
 
 // This test checks that the controller reconnects promptly once the executor is back. The executor counts as
 // unavailable until the controller has reconnected, so a late reconnection could get the node fenced even though

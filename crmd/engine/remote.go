@@ -51,15 +51,22 @@ func (e *Engine) attach(x step.Attach) {
 func (e *Engine) maintainSession(ctx context.Context, on step.Machine, r Remote, m *executorConn) error {
 	for {
 		watched := false
+		var ended error
 		silent, err := r.Session(ctx, func() { e.post(step.RemoteLeaves{On: on}) }, func(ctx context.Context) {
 			for !watched && ctx.Err() == nil {
-				if watched, _ = e.streamResults(ctx, on, m); !watched {
+				if watched, ended = e.streamResults(ctx, on, m); errors.Is(ended, lrmd.ErrOutdated) {
+					return
+				}
+				if !watched {
 					e.sleepBackoff(ctx, 0)
 				}
 			}
 		})
 		if err != nil {
 			return err
+		}
+		if errors.Is(ended, lrmd.ErrOutdated) {
+			return ended
 		}
 		if watched {
 			e.post(step.RemoteSilent{On: on, For: silent})

@@ -23,16 +23,16 @@ type slowSnapshotExecutor struct {
 
 func (slowSnapshotExecutor) Execute(context.Context, lrmd.Op) (int, error) { return 1, nil }
 
-func (x slowSnapshotExecutor) Watch(context.Context) (lrmd.Watch, error) {
+func (x slowSnapshotExecutor) WatchHolds(context.Context) (lrmd.HoldWatch, error) {
 	<-x.arrives
 	return emptyWatch{}, nil
 }
 
 type emptyWatch struct{}
 
-func (emptyWatch) Snapshot() lrmd.Snapshot                   { return lrmd.Snapshot{Boot: "2"} }
-func (emptyWatch) Next(context.Context) (lrmd.Result, error) { return lrmd.Result{}, lrmd.ErrClosed }
-func (emptyWatch) Close() error                              { return nil }
+func (emptyWatch) Snapshot() lrmd.Snapshot                  { return lrmd.Snapshot{Boot: "2"} }
+func (emptyWatch) Next(context.Context) (lrmd.Event, error) { return lrmd.Event{}, lrmd.ErrClosed }
+func (emptyWatch) Close() error                             { return nil }
 
 // This test checks the order of events when an executor takes a snapshot and then accepts an operation. The state
 // machine must get the snapshot first. If the snapshot came second, the state machine would notice that the

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/crmd/fencer"
@@ -34,6 +35,8 @@ type executorConn struct {
 	// lock, the state machine could receive the reply to a request first, and then an older snapshot that does not
 	// reflect the request.
 	turn chan struct{}
+	// endWatch ends the latest watch of the executor.
+	endWatch atomic.Pointer[context.CancelFunc]
 
 	mu sync.Mutex
 	// unsent holds, for each resource, the cancellations that the executor has never answered. It is guarded by mu.

@@ -111,6 +111,9 @@ func control(ctx context.Context, env *daemon.Env, cfg engine.Config, below clie
 	cfg.Core.BootID, cfg.Core.BootAge = bootID(env.Paths), bootAge(env.Paths)
 	lease := &leaseFile{path: filepath.Join(env.Paths.RunDir(), "watchdog-lease"), boot: cfg.Core.BootID, log: env.Log}
 	cfg.Core.Lease, cfg.KeepLease = lease.load(), lease.store
+	if err := openRollCall(env, &cfg); err != nil {
+		return err
+	}
 	devices := &lrmdclient.Devices{
 		Client: below.executor, Clock: env.Clock, Log: env.Log,
 		Own: classes.Fence(classes.Config{Paths: env.Paths, Env: settings.List(), Clock: env.Clock, Log: env.Log}),

@@ -49,6 +49,9 @@ func (p Tree) CIBDir() string { return p.Abs("/var/lib/pacemaker/cib") }
 // PengineDir returns the directory that holds the scheduler's saved inputs.
 func (p Tree) PengineDir() string { return p.Abs("/var/lib/pacemaker/pengine") }
 
+// ControllerDir returns the directory that holds the controller's private state.
+func (p Tree) ControllerDir() string { return p.Abs("/var/lib/pacemaker/crmd") }
+
 // LogDir returns the directory for log files.
 func (p Tree) LogDir() string { return p.Abs("/var/log/pacemaker") }
 

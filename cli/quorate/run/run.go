@@ -113,6 +113,7 @@ func makeDirs(p paths.Tree) error {
 		{p.StateDir(), 0o700},
 		{p.CIBDir(), 0o700}, // cibd opens this directory and the next to the group if ACLs are disabled
 		{p.PengineDir(), 0o700},
+		{p.ControllerDir(), 0o700},
 		{filepath.Join(p.PacemakerDir(), "cores"), 0o750},
 		{p.LogDir(), 0o750},
 	} {
