@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/lrmd"
-	"github.com/quorate/quorate/lrmd/certificate"
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
@@ -80,10 +79,6 @@ type agentRun struct {
 func (r *agentRun) begin() {
 	w, op := r.w, r.op
 	r.began = w.now
-	if err := certificate.Check(op); err != nil {
-		r.end(lrmd.Result{ExitCode: outcome.GenericError, Status: lrmd.StatusError, ExitReason: err.Error()})
-		return
-	}
 	if op.Agent.IsConnection() && r.failForDefect() {
 		return
 	}

@@ -150,15 +150,6 @@ func (c *controller) forget(a step.ForgetRsc) {
 	})
 }
 
-func (c *controller) expectArrival(a step.ExpectArrival) {
-	c.enqueue(jobKey{a.On, a.Resource}, func(e *executor) (step.Event, error) {
-		if e != nil {
-			e.apply(e.core.ExpectArrival(a.Resource))
-		}
-		return nil, nil
-	})
-}
-
 func (c *controller) metadata(a step.Metadata) {
 	c.after(c.w.randomBetween(time.Millisecond, 30*time.Millisecond), func() {
 		got := step.GotMetadata{On: a.On, Agent: a.Agent, Text: agentMetadata}

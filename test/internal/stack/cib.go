@@ -32,6 +32,7 @@ type cibDisk struct {
 
 	stored    *etree.Element // nil on an empty disk
 	mark      replica.Mark
+	terms     []byte // the controller's file of fencing terms
 	fullUntil time.Duration
 }
 

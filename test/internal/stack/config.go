@@ -190,13 +190,6 @@ func (c *config) document() string {
 	for i := 1; i <= c.nodes; i++ {
 		name := fmt.Sprint("node", i)
 		x.add(`<node id="%d" uname="%s">`, i, name)
-		if c.fencing == "watchdog" && name == c.line.text("unplugged", "") {
-			// This node is powered off when the scenario begins. A node that is listed in the CIB must have joined
-			// the cluster in the past, so the CIB also has a record of the node's watchdog.
-			x.add(`<instance_attributes id="%s-attributes">`, name)
-			x.pair(name, "self-fence-watchdog", "10s")
-			x.add(`</instance_attributes>`)
-		}
 		x.add(`</node>`)
 	}
 	x.add(`</nodes><resources>`)

@@ -69,12 +69,10 @@ func startController(p *process) *controller {
 		if c.m.name == c.w.cfg.line.text("start-standby", "") && c.m.startStateDoneAt != c.m.bootID() {
 			cfg.StartStandby = "on"
 		}
+		decode(c.m.memory, &cfg.Memory)
+		decode(c.m.disk.terms, &cfg.Terms)
 		c.core = core.New(cfg, c.time())
-		timeouts := step.RingTimeouts{Token: c.w.cfg.token, Consensus: c.w.cfg.token * 6 / 5}
-		if c.w.cfg.hasArbiter() {
-			timeouts.Hold = arbiterFailover
-		}
-		c.deliver(quorumStream, timeouts)
+		c.deliver(quorumStream, c.w.cfg.ringTimeouts())
 		c.watchQuorum()
 		c.watchCIB()
 		c.watchExecutor()
@@ -130,7 +128,7 @@ func (c *controller) watchExecutor() {
 	c.connect(executorDaemon, 0, func() {
 		e := c.m.executor
 		c.deliverSnapshot(step.LRMSnapshot{Snapshot: e.snapshot()})
-		e.watcher = func(res lrmd.Result) { c.deliver(resultStream, step.LRMResult{Result: res}) }
+		e.watcher = func(ev lrmd.Event) { c.deliverFrom(0, ev) }
 		e.onExit(func() {
 			c.deliver(resultStream, step.LRMLost{})
 			c.retry(0, c.watchExecutor)
@@ -143,6 +141,15 @@ func (c *controller) watchExecutor() {
 func (c *controller) deliverSnapshot(ev step.LRMSnapshot) {
 	c.deliver(resultStream, ev)
 	c.last[answerStream] = max(c.last[answerStream], c.last[resultStream])
+}
+
+// deliverFrom passes a result or an update from an executor to the controller.
+func (c *controller) deliverFrom(on step.Machine, ev lrmd.Event) {
+	if ev.Update != nil {
+		c.deliver(resultStream, step.Holds{On: on, Update: *ev.Update})
+		return
+	}
+	c.deliver(resultStream, step.LRMResult{On: on, Result: *ev.Result})
 }
 
 // ping polls a local daemon periodically, and tells the controller when the daemon stops or resumes
@@ -206,7 +213,9 @@ func (c *controller) step(ev step.Event) {
 		if c.dead {
 			return
 		}
-		c.act(a)
+		if !c.actOnRollCall(a) {
+			c.act(a)
+		}
 	}
 }
 
@@ -297,8 +306,6 @@ func (c *controller) delegateAction(a step.Action) {
 		c.cancelOp(a)
 	case step.ForgetRsc:
 		c.forget(a)
-	case step.ExpectArrival:
-		c.expectArrival(a)
 	case step.Metadata:
 		c.metadata(a)
 	case step.RunFence:

@@ -7,11 +7,13 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"syscall"
 	"time"
 
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/hold"
 	"github.com/quorate/quorate/lrmd/journal"
 	"github.com/quorate/quorate/lrmd/queue"
 )
@@ -61,12 +63,14 @@ type executor struct {
 	*process
 	core    *queue.Core
 	journal *journal.Journal
+	holds   *journal.Holds
+	seals   int // the number of seals so far
 	boot    string
 	blocked map[*agentRun][]string // for each unkillable agent, the resources that it blocks
 	runs    []*agentRun
 	tickAt  time.Duration
 	closing bool
-	watcher func(lrmd.Result)
+	watcher func(lrmd.Event)
 }
 
 func startExecutor(p *process) *executor {
@@ -92,6 +96,9 @@ func startExecutor(p *process) *executor {
 	for name, s := range p.m.services { // map order does not affect the result
 		s.forgotten = s.forgotten || !slices.ContainsFunc(saved.Results, func(r lrmd.Result) bool { return r.Op.Resource == name })
 	}
+	holds := slices.SortedFunc(maps.Keys(p.m.storedHolds), hold.Compare)
+	e.holds = journal.NewHolds(p.m.storedHolds, holds)
+	e.apply(e.core.RestoreHolds(holds))
 	out := e.core.Restore(p.w.now, p.m.wall(), saved)
 	e.rewrite()
 	e.apply(out)
@@ -102,6 +109,7 @@ func startExecutor(p *process) *executor {
 func (e *executor) rewrite() { _ = e.journal.Rewrite(e.state(e.core.Saved())) }
 
 func (e *executor) save(out []queue.Output) {
+	must(e.holds.Save(out))
 	var failed error
 	saved := false
 	for _, o := range out {
@@ -133,13 +141,24 @@ func (e *executor) snapshot() lrmd.Snapshot {
 	return s
 }
 
-func (e *executor) execute(op lrmd.Op) (int, error) {
+// submit passes a request to the queue after storing the holds that it needs.
+func (e *executor) submit(needs []hold.Hold, request func() ([]queue.Output, error)) error {
 	if e.closing {
-		return 0, lrmd.ErrClosed
+		return lrmd.ErrClosed
 	}
-	call, out, err := e.core.Submit(e.w.now, op)
-	e.apply(out)
-	if _, waiting := e.core.Counts(); waiting > 0 && op.Interval == 0 && op.Action != "monitor" {
+	return e.holds.Guard(e.core, needs, func() error {
+		out, err := request()
+		e.apply(out)
+		return err
+	})
+}
+
+func (e *executor) execute(op lrmd.Op) (call int, err error) {
+	err = e.submit(e.core.Needs(op), func() (out []queue.Output, err error) {
+		call, out, err = e.core.Submit(e.w.now, op)
+		return out, err
+	})
+	if _, waiting := e.core.Counts(); err == nil && waiting > 0 && op.Interval == 0 && op.Action != "monitor" {
 		e.w.trigger(moment{kind: "queued", node: e.m, resource: op.Resource})
 	}
 	return call, err
@@ -172,6 +191,8 @@ func (e *executor) apply(out []queue.Output) {
 			e.after(time.Millisecond, func() { e.killRun(o.Run) })
 		case queue.Report:
 			e.report(o.Result)
+		case queue.Announce:
+			e.announce(o.Update)
 		}
 	}
 	if at, ok := e.core.Next(); ok && at != e.tickAt {
@@ -182,6 +203,15 @@ func (e *executor) apply(out []queue.Output) {
 				e.apply(e.core.Tick(e.w.now))
 			}
 		})
+	}
+}
+
+func (e *executor) announce(u hold.Update) {
+	if e.w.isTraced() {
+		e.w.logf(e.m, "holds: %+v", u)
+	}
+	if e.watcher != nil {
+		e.watcher(lrmd.Event{Update: &u})
 	}
 }
 
@@ -201,11 +231,12 @@ func (e *executor) report(res lrmd.Result) {
 		e.w.activeAt = activeAt
 	}
 	if e.watcher != nil {
-		e.watcher(res)
+		e.watcher(lrmd.Event{Result: &res})
 	}
 }
 
 func (e *executor) start(s queue.Start) {
+	must(e.holds.Check(s.Op))
 	run := &agentRun{w: e.w, m: e.m, id: s.Run, op: s.Op}
 	began, wall := e.w.now, e.m.wall()
 	run.done = func(res lrmd.Result) {

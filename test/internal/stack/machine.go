@@ -60,10 +60,12 @@ type machine struct {
 	guard      *sbdGuard   // nil without SBD
 	remote     *remoteSide // nil for cluster nodes
 
-	disk     cibDisk
-	snapshot cibSnapshot
-	journal  journalFile
-	lease    step.Lease // the watchdog lease, which survives a controller restart but not a reboot
+	disk        cibDisk
+	snapshot    cibSnapshot
+	journal     journalFile
+	storedHolds holdStore
+	memory      []byte     // the roll call's memory, which survives a controller restart but not a reboot
+	lease       step.Lease // the watchdog lease, which survives a controller restart but not a reboot
 	// startStateDoneAt is the ID of the last boot in which the start state was applied.
 	startStateDoneAt string
 	controllerBoot   string      // the ID of the last boot in which a controller was started
@@ -104,7 +106,7 @@ func (m *machine) powerOn() {
 	m.w.logf(m, "boots")
 	m.on, m.bootedAt = true, m.w.now
 	m.boots++
-	m.lease = step.Lease{}
+	m.lease, m.memory, m.storedHolds = step.Lease{}, nil, holdStore{}
 	m.services, m.holds = map[string]*service{}, map[string]bool{}
 	m.journal, m.snapshot, m.agents = journalFile{clock: &m.w.clock}, cibSnapshot{}, nil
 	if m.w.cfg.hasSBD() && m.remote == nil {
@@ -337,6 +339,9 @@ func (w *world) addNode() *machine {
 	m := &machine{w: w, name: fmt.Sprintf("node%d", id), id: id, cpus: 4, configured: true}
 	if m.name == w.cfg.line.text("small", "") {
 		m.cpus = 1
+	}
+	if int(id) <= w.cfg.nodes {
+		m.disk.terms = w.cfg.initialTerms(m.name)
 	}
 	w.nodes, w.machines = append(w.nodes, m), append(w.machines, m)
 	return m

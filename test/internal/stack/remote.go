@@ -222,9 +222,9 @@ func (s *session) poll() {
 	default:
 		side.session, s.serving, s.heard = s, s.to.executor, c.w.now
 		c.deliverSnapshot(step.LRMSnapshot{On: s.on, Snapshot: s.serving.snapshot()})
-		s.serving.watcher = func(res lrmd.Result) {
+		s.serving.watcher = func(ev lrmd.Event) {
 			if s.live() {
-				c.deliver(resultStream, step.LRMResult{On: s.on, Result: res})
+				c.deliverFrom(s.on, ev)
 			}
 		}
 	}
