@@ -16,7 +16,7 @@
 //
 // # Scenarios
 //
-// [Run] runs a [Scenario], and [Shrink] reduces one that fails. [Generate] and its relatives create a scenario from a
+// [Run] runs a [Scenario], and [Shrink] reduces one that fails. [Generate] creates a scenario from a
 // seed. Written scenarios are the sections of testdata/SUBJECT.txtar, and those that still break a guarantee are in
 // testdata/unfixed.
 //
@@ -44,6 +44,16 @@
 // A step selects a machine by name, or with "dc", "host:RESOURCE", "spare:RESOURCE" (a healthy node other than the
 // host), "fenced" (the machine that was fenced last), "it" (the machine of the moment), "peer" (the other end of a
 // migration or fencing), or a label that an earlier step has given its node with "as".
+//
+// # The saboteur
+//
+// With "cluster saboteur=yes", only G1 and G2 are checked, and the step "sabotage" is available. For the given time, it
+// replaces the scheduler's plans with random orders (saboteur.go), and erases, rolls back and forges the status section
+// (forgery.go). The product has no hook for that. The run ends at most three minutes after the last fault, whether or not
+// the cluster has come to rest.
+//
+//	sabotage for=1m every=3s seed=7 of=plans
+//	power-off node=dc after=10s
 //
 // # Expectations
 //
@@ -88,10 +98,9 @@
 // near variants and for those that take more than 0.3 s. It runs one variant of each Go test (see sample_test.go).
 //
 //	go test ./test/internal/stack -run InStored/SUBJECT/NAME -show    # a stored scenario with its trace
-//	go test ./test/internal/stack -run Replay -replay fencing:1234    # a seed, a scenario's name or a file
-//	go test ./test/internal/stack -run RandomScenarios/fencing -timeout 0 -seeds 5000 -first 1
+//	go test ./test/internal/stack -run Replay -replay plain:1234      # a seed, a scenario's name or a file
+//	go test ./test/internal/stack -run RandomScenarios/saboteur -timeout 0 -v -seeds 5000 -first 1
 //	QUORATE_TEST_TIER=full go test ./test/internal/stack -run Mutants -timeout 0
 //
-// A seed that fails is shrunk and printed. It passes only if testdata/unfixed/seeds.txtar lists it. The flag
-// -update-seeds maintains that file.
+// A seed has the form plain:N or saboteur:N. Each seed that fails prints one line, and -shrink reduces its scenario.
 package stack

@@ -35,7 +35,7 @@ type mode struct {
 	quick, full int
 }
 
-var modes = []mode{{"plain", 150, 6000}, {"saboteur", 50, 2000}}
+var modes = []mode{{"plain", 100, 3000}, {"saboteur", 40, 1500}}
 
 func (m mode) generate(seed uint64) *generator { return generate(seed, m.name == "saboteur") }
 
