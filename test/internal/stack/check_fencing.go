@@ -81,6 +81,7 @@ func (w *world) noteFencingCause(m *machine, cause string) {
 }
 
 func (m *machine) noteStackStart() {
+	m.w.expireCleanStops() // A restart can be shorter than a tick.
 	m.fencingStatus.startedAt, m.fencingStatus.hasStoppedCleanly = m.w.now, false
 }
 
@@ -236,6 +237,7 @@ func (w *world) onResult(m *machine, res lrmd.Result) {
 	op := res.Op
 	w.activeAt = w.now
 	delete(w.recovery.unanswered, op.UserData)
+	w.checkInvariants()
 	ok := res.ExitCode == outcome.OK || res.ExitCode == outcome.RunningPromoted ||
 		res.ExitCode == outcome.NotRunning && actionName(op) == "probe"
 	if ok && res.Status == lrmd.StatusDone {
@@ -299,14 +301,22 @@ func (m *machine) isMember() bool {
 	return m.inGroup() && m.bus.quorate() && (apart == 0 || m.w.isMajority(together))
 }
 
+// expireCleanStops forgets the clean shutdowns if no node has quorum. The cluster may then have lost all its witnesses.
+func (w *world) expireCleanStops() {
+	if !slices.ContainsFunc(w.nodes, func(m *machine) bool { return m.inGroup() && m.bus.quorate() }) {
+		for _, m := range w.machines {
+			m.fencingStatus.hasStoppedCleanly = false
+		}
+	}
+}
+
 func (w *world) updateFencingStatus() {
-	hasQuorum := slices.ContainsFunc(w.nodes, func(m *machine) bool { return m.inGroup() && m.bus.quorate() })
+	w.expireCleanStops()
 	for _, m := range w.machines {
 		st := &m.fencingStatus
 		if m.isHealthy() || m.on && !m.enabled {
 			st.lostServices = nil
 		}
-		st.hasStoppedCleanly = st.hasStoppedCleanly && hasQuorum
 		if m.isMember() {
 			st.memberAt = w.now
 		} else if st.cause == "" {

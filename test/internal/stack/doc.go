@@ -81,6 +81,8 @@
 //   - G1 and G2 (check_exclusion.go, check_storage.go): when an agent begins an action, the resource is not active or
 //     promoted on too many machines, nor on a lost machine that has not been fenced. With storage fencing, a resource
 //     counts as active only while its machine has the shared disks.
+//   - The invariants of the roll call (check_invariants.go), in runs with check=promised: the executors' stored holds, and
+//     what trusted nodes remember about absent machines, cover every service that really runs.
 //   - G3 (check_fencing.go, check_stops.go, check_orders.go, check_log.go): no healthy node is fenced, no unrelated
 //     resource stops, no mandatory order is broken, and the log names the cause of every fencing and stop.
 //   - G4 (check_recovery.go, check_blocks.go): everything is recovered within three minutes, plus the time that agents,

@@ -160,6 +160,7 @@ const tickInterval = time.Second
 
 func (w *world) tick() {
 	w.updateFencingStatus()
+	w.checkInvariants()
 	owed := w.checks("G4") && w.checkRecovery()
 	owed = w.checkTerminations() || owed
 	if w.script.done() && w.now > w.faultsUntil {
