@@ -41,8 +41,6 @@ type site struct {
 func newSite(t *testing.T, stack string) *site {
 	text := strings.NewReplacer(
 		`name="stonith-enabled" value="false"`, `name="stonith-watchdog-timeout" value="20s"/><nvpair id="h" name="have-watchdog" value="true"`,
-		`<node id="1" uname="n1"/>`, `<node id="1" uname="n1"><instance_attributes id="n">`+
-			`<nvpair id="promise" name="self-fence-watchdog-promise" value="false"/></instance_attributes></node>`,
 		`<resources>`, `<resources><primitive id="booth" class="ocf" provider="pacemaker" type="booth-site">`+
 			`<meta_attributes id="b"><nvpair id="r" name="target-role" value="Stopped"/></meta_attributes></primitive>`,
 		`<constraints/>`, `<constraints><rsc_ticket id="c" rsc="web" ticket="site" loss-policy="fence"/></constraints>`,
@@ -69,11 +67,11 @@ func (s *site) inMaintenance() bool { return s.get("nvpair", "m", "value") == "t
 
 // settle lets Quorate arm or disarm the watchdog, and checks the invariants.
 func (s *site) settle() {
-	promise := "false"
+	seconds := "0"
 	if s.stack == stackQuorate && s.trustsWatchdog() && !s.noWatchdog {
-		promise = "10s"
+		seconds = "10"
 	}
-	document.Set(document.ByID(s.cib, "nvpair", "promise"), "value", promise)
+	document.Set(document.ByID(s.cib, "node_state", "1"), "watchdog", seconds)
 	switch {
 	case s.trustsWatchdog() && (s.stopped || s.stack == stackPacemaker && !s.sbdRuns):
 		s.t.Error("the cluster relies on a watchdog that is not armed")

@@ -5,12 +5,12 @@ package handover
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/options"
-	"github.com/quorate/quorate/internal/value"
 )
 
 // No watchdog is armed while the stacks are exchanged, so watchdog fencing is suspended for that time. That is done by
@@ -83,17 +83,12 @@ func (s *State) IgnoresQuorum() bool {
 	return options.Read(s.root, s.now).Text("no-quorum-policy") == "ignore"
 }
 
-// Armed returns the nodes that run Quorate and have promised to keep their watchdog armed. A node writes that promise
-// itself, after it has armed the watchdog, and withdraws it when it is free to disarm.
+// Armed returns the nodes that run Quorate and report an armed watchdog in their node_state entry.
 func (s *State) Armed() []string {
 	var names []string
-	for node := range document.Children(document.Section(s.root, "nodes"), "node") {
-		for pair := range document.All(node, "nvpair") {
-			text := document.Get(pair, "value")
-			_, err := time.ParseDuration(text)
-			if document.Get(pair, "name") == "self-fence-watchdog-promise" && (err == nil || value.True(text)) {
-				names = append(names, document.Get(node, "uname"))
-			}
+	for state := range document.Children(document.Section(s.root, "status"), "node_state") {
+		if seconds, _ := strconv.Atoi(document.Get(state, "watchdog")); seconds > 0 {
+			names = append(names, document.Get(state, "uname"))
 		}
 	}
 	return names
