@@ -239,8 +239,10 @@ func (e *Engine) Health(ctx context.Context) error {
 }
 
 // step passes an event to the state machine and executes the resulting actions.
-func (e *Engine) step(ev step.Event) {
-	for _, a := range e.core.Step(e.now(), ev) {
+func (e *Engine) step(ev step.Event) { e.executeAll(e.core.Step(e.now(), ev)) }
+
+func (e *Engine) executeAll(actions []step.Action) {
+	for _, a := range actions {
 		if !e.isHalted && !e.executeInquiry(a) && !e.executeRoll(a) {
 			e.executeAction(a)
 		}
