@@ -27,18 +27,6 @@ type Instance struct {
 	// resource then no longer counts as active. Its parameters are still kept, because a stop or demotion that the
 	// cluster requested earlier might need them.
 	Disowned bool
-	// The Reloaded field holds the parameters of the last reload. The field is nil if no
-	// reload has run, and an empty map if the reload had no parameters.
-	//
-	// A later stop or demotion can have different parameters than the reload. The parameters can differ if the reload
-	// failed, or if the stop was requested before the reload ended. The stop or demotion must then run twice: once with
-	// its own parameters and once with the parameters of the reload.
-	Reloaded map[string]string `json:",omitzero"`
-	// The Probed field holds the parameters of the last probe. The field is set only if the service might be using
-	// either the probe's parameters or the parameters in the Params field. See [Op.PreferringRecordedParams]. A stop or
-	// demotion must then run twice, once with each set of parameters. The field is nil if there was no such probe, and
-	// an empty map if the probe had no parameters.
-	Probed map[string]string `json:",omitzero"`
 	// Promoted is set if the resource might be in the promoted role. The field is set when a promotion ends, even
 	// if the promotion failed. It is cleared when an operation shows that the resource is unpromoted or stopped.
 	Promoted bool `json:",omitempty"`
@@ -47,70 +35,22 @@ type Instance struct {
 // keepsParams names the meta-attribute that [Op.KeepingParams] sets.
 const keepsParams = "CRM_meta_keeps_parameters"
 
-// KeepingParams sets a flag in a copy of op and returns the copy. The operation must be a probe. The flag tells the
-// executor to keep the parameters that are recorded in the resource's [Instance], instead of replacing them with the
-// probe's parameters. If the probe finds the service running, the reported result also carries the recorded parameters.
-//
-// The flag exists because a successful probe does not prove that the service is using the probe's parameters. Use this
-// method only if the service has certainly not been restarted since its parameters were recorded.
-func (op Op) KeepingParams() Op { return op.withFlag(keepsParams) }
-
-// prefersRecorded names the meta-attribute that [Op.PreferringRecordedParams] sets.
-const prefersRecorded = "CRM_meta_prefers_recorded_parameters"
-
-// PreferringRecordedParams sets a flag in a copy of op and returns the copy. The operation must be a probe. Normally
-// the executor does not repeat a probe that finds the service running. The flag tells the executor to run the probe a
-// second time in that case too. The first run uses the probe's own parameters. The second run uses the parameters that
-// are recorded in the resource's [Instance]. If both runs find the service running, the executor reports the result of
-// the second run. The scheduler then sees that the parameters have changed, and restarts the resource. During that
-// restart, the stop action runs once with each set of parameters.
-//
-// Use this method when the service might be using either set of parameters.
-func (op Op) PreferringRecordedParams() Op { return op.withFlag(prefersRecorded) }
-
-// PrefersRecordedParams reports whether op was returned by [Op.PreferringRecordedParams].
-func (op Op) PrefersRecordedParams() bool { return op.Params[prefersRecorded] != "" }
-
-func (op Op) withFlag(name string) Op {
-	params := map[string]string{name: "true"}
+// KeepingParams returns a copy of a probe that keeps the parameters in the resource's [Instance] if it can. A probe that
+// finds a service does not prove that the service is using the probe's parameters. The executor therefore repeats such a
+// probe with the recorded parameters, and reports the second result if both agree. The scheduler then sees that the
+// parameters have changed, and restarts the resource.
+func (op Op) KeepingParams() Op {
+	params := map[string]string{keepsParams: "true"}
 	maps.Copy(params, op.Params)
 	op.Params = params
 	return op
 }
 
+// KeepsParams reports whether op was returned by [Op.KeepingParams].
+func (op Op) KeepsParams() bool { return op.Params[keepsParams] != "" }
+
 // Known reports whether the instance's agent and parameters are known.
 func (i Instance) Known() bool { return i.Agent != Agent{} }
-
-// OtherParams returns the parameters for a second run of op, which must be a stop or demotion. A second run is
-// needed if the service might be using parameters that differ from those of op. If no second run is needed,
-// OtherParams returns nil.
-//
-// The candidates are the Reloaded field and the Probed field. For a stop that a controller has requested, the Params
-// field is a third candidate, unless the instance has failed or is disowned. A controller normally sends the values of
-// Params itself, but the executor does not rely on that, because other values could miss the service. Clients other than
-// controllers do not set CRM_meta_on_node, and may choose their parameters freely. An operation is repeated only once,
-// so OtherParams returns the first candidate that differs from the parameters of op.
-func (i Instance) OtherParams(op Op) map[string]string {
-	candidates := []map[string]string{i.Reloaded, i.Probed}
-	if op.Action == "stop" && op.Params["CRM_meta_on_node"] != "" && !i.Disowned && !i.Failed {
-		candidates = append(candidates, i.Params)
-	}
-	for _, params := range candidates {
-		if params != nil && !maps.Equal(params, InstanceParams(op.Params)) {
-			return params
-		}
-	}
-	return nil
-}
-
-// IsKeptBy reports whether the instance keeps its recorded parameters after a result that has different parameters. All
-// of the following must be true:
-//   - The result is from a probe that was marked with [Op.KeepingParams].
-//   - The probe used the instance's agent and found the service running.
-//   - The instance has not failed.
-func (i Instance) IsKeptBy(res Result) bool {
-	return res.ShowsActive() && res.Op.Params[keepsParams] != "" && i.Agent == res.Op.Agent && !i.Failed
-}
 
 // Apply returns op with the instance's agent and parameters. The meta-attributes of op are kept.
 //
@@ -162,21 +102,13 @@ func (m Instances) Observe(res Result) {
 	done, i := res.Status == StatusDone, m.For(op)
 	switch {
 	case op.Interval > 0, op.Action == "notify", res.Status == StatusCancelled:
-	case i.IsKeptBy(res):
 	case res.ShowsActive():
-		found := Instance{Resource: op.Resource, Agent: op.Agent, Params: InstanceParams(op.Params), Reloaded: i.reloadedAfter(op)}
-		if op.PrefersRecordedParams() {
-			found.Probed = i.Probed
-		}
-		m[op.Resource] = found
+		m[op.Resource] = Instance{Resource: op.Resource, Agent: op.Agent, Params: InstanceParams(op.Params)}
 	case res.Status == StatusPending:
 	case showsStopped(res):
 		delete(m, op.Resource)
 	default:
 		i.Resource = op.Resource
-		if op.IsReload() && i.Agent == op.Agent && !res.isRefusal() {
-			i.Reloaded = InstanceParams(op.Params)
-		}
 		if op.Action == "stop" && !res.Lost || op.Action == "monitor" && (done || !i.Known() && !res.Lost) {
 			i.Failed = true
 		}
@@ -207,19 +139,6 @@ func (res Result) leavesPromoted(before bool) bool {
 		}
 	}
 	return before
-}
-
-// reloadedAfter returns the new value of the Reloaded field. It is called when the result of op shows that the resource
-// is active. If op is a probe, the field keeps the parameters of an earlier failed reload. That reload might have
-// applied its parameters, and a probe cannot rule this out.
-func (i Instance) reloadedAfter(op Op) map[string]string {
-	switch {
-	case op.IsReload():
-		return InstanceParams(op.Params)
-	case op.Action == "monitor" && op.Agent == i.Agent && !maps.Equal(i.Reloaded, i.Params):
-		return i.Reloaded
-	}
-	return nil
 }
 
 // ShowsActive reports whether this result means that the resource might be running with the operation's
@@ -260,8 +179,7 @@ func (op Op) IsReload() bool { return op.Action == "reload" || op.Action == "rel
 
 // LongestRun returns how long to wait for the result of a one-shot operation, excluding any time that the operation
 // spends in the queue. For a stop or demotion, it allows twice the timeout, because the executor might run the agent
-// twice. The agent runs twice in three cases: the executor has restarted during the operation, the executor has killed
-// leftover processes, or the operation must be repeated with other parameters (see [Instance.OtherParams]).
+// twice. That happens if the executor has restarted during the operation, or has killed leftover processes.
 func (op Op) LongestRun() time.Duration {
 	if op.Action == "stop" || op.Action == "demote" {
 		return op.StartDelay + 2*op.Timeout

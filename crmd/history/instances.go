@@ -147,27 +147,19 @@ func (n *Node) SetManaged(id string, managed bool) {
 
 // PrepareProbe returns the probe to submit to the executor. If the resource's configuration
 // has changed since the service was started, PrepareProbe adjusts the probe so that the old
-// agent or parameters are not lost. The adjustment depends on why the resource has no history.
+// agent or parameters are not lost. It makes no adjustment if a refresh has erased the history
+// while the service was unmanaged, because an administrator might have restarted the service.
 //
-// If a refresh erased the history, the probe is adjusted only if the cluster has managed the
-// service ever since it was started:
-//
-//   - If the agent has changed, the probe uses the old agent. The scheduler then sees the old agent in the probe's
-//     record, and restarts the service.
-//   - If only the parameters have changed, the probe tells the executor to keep the old parameters for the later stop.
-//
-// If the history is missing because the controller has restarted, it is unknown which
-// parameters the service is using. The probe then tells the executor to prefer the parameters
-// that the executor has recorded; see [lrmd.Op.PreferringRecordedParams].
+//   - If the agent has changed and a refresh has erased the history, the probe uses the old agent. The scheduler then
+//     sees the old agent in the probe's record, and restarts the service.
+//   - If only the parameters have changed, the executor keeps the old ones if it can; see [lrmd.Op.KeepingParams].
 func (n *Node) PrepareProbe(probe lrmd.Op) lrmd.Op {
 	erased, i := n.unconfirmed[probe.Resource], n.instances[probe.Resource]
 	switch {
-	case erased == nil && !i.Failed && i.Agent == probe.Agent && !maps.Equal(i.Params, InstanceParams(probe.Params)):
-		return probe.PreferringRecordedParams()
-	case erased == nil || !erased.managed:
-	case i.Known() && i.Agent != probe.Agent:
+	case !i.Known() || erased != nil && !erased.managed:
+	case erased != nil && i.Agent != probe.Agent:
 		return i.Apply(probe)
-	case !maps.Equal(i.Params, InstanceParams(probe.Params)):
+	case !i.Failed && i.Agent == probe.Agent && !maps.Equal(i.Params, InstanceParams(probe.Params)):
 		return probe.KeepingParams()
 	}
 	return probe

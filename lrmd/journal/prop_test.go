@@ -53,7 +53,7 @@ func TestJournalReplayMatchesQueueState(t *testing.T) {
 				next := op(k.Resource, k.Action, k.Interval)
 				next.Params = map[string]string{"device": rapid.SampledFrom([]string{"old", "new"}).Draw(t, "device")}
 				if k.Action == "monitor" && k.Interval == 0 {
-					next = rapid.SampledFrom([]lrmd.Op{next, next.KeepingParams(), next.PreferringRecordedParams()}).Draw(t, "probe")
+					next = rapid.SampledFrom([]lrmd.Op{next, next.KeepingParams()}).Draw(t, "probe")
 				}
 				_, out, err := core.Submit(now, next)
 				if err != nil {

@@ -197,7 +197,9 @@ func TestProbeCanLeaveTheSavedParametersUnchanged(t *testing.T) {
 	c := New(DefaultConfig(1))
 	runToEnd(t, c, operation("start", "old"), 0)
 	c.Forget(0, "")
-	runToEnd(t, c, operation("monitor", "new").KeepingParams(), 0)
+	submit(t, c, operation("monitor", "new").KeepingParams())
+	c.Finished(0, c.lastRun, lrmd.Result{})
+	c.Finished(0, c.lastRun, lrmd.Result{})
 	for name, c := range map[string]*Core{"running": c, "crash": restarted(c.Saved()), "restart": restarted(c.Left())} {
 		if s := c.Snapshot(); len(s.Instances) != 1 || s.Instances[0].Params["device"] != "old" {
 			t.Errorf("%s: the instances are %+v", name, s.Instances)
@@ -210,64 +212,32 @@ func TestProbeCanLeaveTheSavedParametersUnchanged(t *testing.T) {
 	}
 }
 
-func TestStopIsRepeatedWithParametersOfLastReload(t *testing.T) {
-	for _, test := range []struct {
-		name               string
-		reload, stop, undo lrmd.ExitCode
-		isProbed           bool
-		wantDevices        string
+// A controller that has lost the start from its history, or has ordered the stop during a reload, sends other parameters
+// than those that the service is using.
+func TestStopUsesTheRecordedParameters(t *testing.T) {
+	for name, tc := range map[string]struct {
+		reloads []lrmd.ExitCode
+		stop    lrmd.Op
+		want    string
 	}{
-		{name: "failed reload", reload: 1, wantDevices: "old new"},
-		{name: "failed second stop", reload: 1, undo: 1, wantDevices: "old new"},
-		{name: "failed first stop", reload: 1, stop: 1, wantDevices: "old"},
-		{name: "failed reload and a probe", reload: 1, isProbed: true, wantDevices: "old new"},
-		{name: "stop ordered during a successful reload", wantDevices: "old new"},
-		{name: "refused reload", reload: 6, wantDevices: "old"},
+		"changed configuration": {stop: orderedStop("new"), want: "old"},
+		"successful reload":     {reloads: []lrmd.ExitCode{0}, stop: orderedStop("old"), want: "reloaded"},
+		"failed reload":         {reloads: []lrmd.ExitCode{1}, stop: orderedStop("reloaded"), want: "old"},
+		"not from a controller": {stop: operation("stop", "new"), want: "new"},
 	} {
 		c := New(DefaultConfig(1))
 		runToEnd(t, c, operation("start", "old"), 0)
-		runToEnd(t, c, operation("reload-agent", "new"), test.reload)
-		c = restarted(c.Left())
-		if test.isProbed {
-			runToEnd(t, c, operation("monitor", "old"), 0)
+		for _, exit := range tc.reloads {
+			runToEnd(t, c, operation("reload-agent", "reloaded"), exit)
 		}
-		_, out, _ := c.Submit(0, operation("stop", "old"))
-		var devices []string
-		var reports []lrmd.Result
-		for ; len(out) > 0; out = out[1:] {
-			switch o := out[0].(type) {
-			case Start:
-				exit := []lrmd.ExitCode{test.stop, test.undo}[len(devices)]
-				devices = append(devices, o.Op.Params["device"])
-				out = append(out, c.Finished(0, o.Run, lrmd.Result{ExitCode: exit})...)
-			case Report:
-				reports = append(reports, o.Result)
-			}
+		_, out, _ := c.Submit(0, tc.stop)
+		run := out[len(out)-1].(Start)
+		if got := run.Op.Params["device"]; got != tc.want {
+			t.Errorf("%s: the stop ran with %q, want %q", name, got, tc.want)
 		}
-		if got := strings.Join(devices, " "); got != test.wantDevices {
-			t.Errorf("%s: the stop ran with %q, want %q", test.name, got, test.wantDevices)
-		}
-		if len(reports) != 1 || reports[0].ExitCode != test.stop || (reports[0].ExitReason != "") != (test.undo != 0) {
-			t.Errorf("%s: the reports are %+v", test.name, reports)
-		}
-	}
-}
-
-// This test checks that a stop is repeated with the parameters of the start if the stop request has different
-// parameters. A controller that has lost the start from its history would send the currently configured parameters.
-func TestStopIsRepeatedWithParametersOfStart(t *testing.T) {
-	for device, want := range map[string]string{"old": "old", "new": "new old"} {
-		c := New(DefaultConfig(1))
-		runToEnd(t, c, operation("start", "old"), 0)
-		var devices []string
-		for _, out, _ := c.Submit(0, orderedStop(device)); len(out) > 0; out = out[1:] {
-			if o, ok := out[0].(Start); ok {
-				devices = append(devices, o.Op.Params["device"])
-				out = append(out, c.Finished(0, o.Run, lrmd.Result{})...)
-			}
-		}
-		if got := strings.Join(devices, " "); got != want {
-			t.Errorf("a stop that was ordered with %q ran with %q, want %q", device, got, want)
+		out = c.Finished(0, run.Run, lrmd.Result{ExitCode: 1})
+		if res := out[len(out)-1].(Report).Result; res.ExitCode != 1 || res.Op.Params["device"] != tc.stop.Params["device"] {
+			t.Errorf("%s: got the result %+v, want a failure of the requested operation", name, res)
 		}
 	}
 }

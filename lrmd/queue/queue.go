@@ -74,7 +74,7 @@ type entry struct {
 	// reported is set once the latest result has been sent to the watchers.
 	reported bool
 	last     verdict
-	// firstRun is set while a probe, stop or demotion runs a second time, with other parameters. It holds the
+	// firstRun is set while a probe runs a second time, with other parameters. It holds the
 	// result of the first run.
 	firstRun *lrmd.Result
 }
@@ -308,11 +308,10 @@ func (c *Core) Finished(now time.Duration, run Run, res lrmd.Result) []Output {
 	res.Op, res.CallID, res.Queued = c.opToRun(e), e.call, e.waited
 	c.observeRole(res)
 	c.settleHolds(e, res)
-	if c.needsSecondProbe(e, res) || c.needsSecondStop(e, res) || c.needsSecondDemotion(e, res) {
-		// The operation must run a second time. Start it at once, in the concurrency slot that the first run has just
+	if c.needsSecondProbe(e, res) {
+		// Start the second run at once, in the concurrency slot that the first run has just
 		// freed, so that both runs finish within the operation's timeout.
 		e.firstRun = &res
-		c.noteProbedParams(res)
 		r.queue = slices.Insert(r.queue, 0, e)
 		c.start(now, r)
 		return c.takeOutputs()
@@ -337,7 +336,7 @@ func (c *Core) handleResult(now time.Duration, e *entry, res lrmd.Result) {
 		e.phase = waiting
 		c.arm(e, nextRun(now, e.op.Interval))
 	default:
-		res = resolveDegraded(c.checkProbe(c.withKeptParams(c.chooseResult(e, res))))
+		res = resolveDegraded(c.checkProbe(c.chooseResult(e, res)))
 		c.refuteHolds(res)
 		c.instances.Observe(res)
 		c.remember(e, res)
@@ -463,7 +462,7 @@ func (c *Core) start(now time.Duration, r *resource) {
 	c.lastRun++
 	e.phase, e.run, e.waited = running, c.lastRun, now-e.queuedAt
 	c.running[e.run] = e
-	c.emit(Start{Run: e.run, CallID: e.call, Op: c.opToRun(e), Optional: e.firstRun != nil && e.op.Action != "monitor"})
+	c.emit(Start{Run: e.run, CallID: e.call, Op: c.opToRun(e)})
 }
 
 func (c *Core) arm(e *entry, due time.Duration) {

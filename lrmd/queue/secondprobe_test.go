@@ -32,7 +32,7 @@ func TestRejectedProbeIsRetriedWithOldParameters(t *testing.T) {
 	}
 }
 
-// This test checks which parameters are reported for a probe that is marked by PreferringRecordedParams. The first
+// This test checks which parameters are reported for a probe that is marked by KeepingParams. The first
 // run uses the new parameters and finds the service running. The second run uses the old parameters. The old
 // parameters must be reported only if both runs return the same exit code.
 func TestProbeCanReportOldParametersIfTheyGiveTheSameResult(t *testing.T) {
@@ -49,7 +49,7 @@ func TestProbeCanReportOldParametersIfTheyGiveTheSameResult(t *testing.T) {
 		c := New(DefaultConfig(1))
 		runToEnd(t, c, operation("start", "old"), 0)
 		c.Forget(0, "fs")
-		submit(t, c, operation("monitor", "new").PreferringRecordedParams())
+		submit(t, c, operation("monitor", "new").KeepingParams())
 		out := c.Finished(0, c.lastRun, lrmd.Result{ExitCode: tt.first})
 		second, ok := out[len(out)-1].(Start)
 		if !ok {
@@ -60,50 +60,5 @@ func TestProbeCanReportOldParametersIfTheyGiveTheSameResult(t *testing.T) {
 		if got.ExitCode != tt.first || !maps.Equal(lrmd.InstanceParams(got.Op.Params), want) || !maps.Equal(c.instances["fs"].Params, want) {
 			t.Errorf("%s: the result is %+v, and the record is %+v", name, got, c.instances["fs"])
 		}
-	}
-}
-
-// This test checks when a stop runs twice after the resource's parameters have changed. A probe first runs with the new
-// parameters and then with the old parameters. If both runs find the service running, the service could be using either
-// set, so the stop must run once with each set. If the service is found only with the new parameters, the stop must run
-// only once.
-func TestStopRunsWithBothOldAndNewParameters(t *testing.T) {
-	for second, isRepeated := range map[lrmd.ExitCode]bool{0: true, 7: false} {
-		c := New(DefaultConfig(1))
-		runToEnd(t, c, operation("start", "old"), 0)
-		c.Forget(0, "fs")
-		submit(t, c, operation("monitor", "new").PreferringRecordedParams())
-		c.Finished(0, c.lastRun, lrmd.Result{})
-		c.Finished(0, c.lastRun, lrmd.Result{ExitCode: second})
-		c = restarted(c.Left())
-		submit(t, c, c.instances["fs"].Apply(operation("stop", "")))
-		again, ok := c.Finished(0, c.lastRun, lrmd.Result{})[0].(Start)
-		if ok != isRepeated || ok && again.Op.Params["device"] != "new" {
-			t.Errorf("after a second probe with exit code %d, the second stop is %+v", second, again.Op)
-		}
-	}
-}
-
-// This test checks that the Probed field of an instance always reflects the latest probe. That field holds the
-// parameters for a second run of the next stop. A probe that is marked by PreferringRecordedParams must overwrite
-// the field with its own parameters. An ordinary probe must clear the field, because the executor then assumes
-// that the service is using the parameters of that probe.
-func TestProbeReplacesParametersSavedByEarlierProbe(t *testing.T) {
-	c := New(DefaultConfig(1))
-	runToEnd(t, c, operation("start", "old"), 0)
-	otherDevice := func() string { return c.instances["fs"].OtherParams(operation("stop", "old"))["device"] }
-	for _, device := range []string{"new", "newer"} {
-		c.Forget(0, "fs")
-		submit(t, c, operation("monitor", device).PreferringRecordedParams())
-		c.Finished(0, c.lastRun, lrmd.Result{})
-		c.Finished(0, c.lastRun, lrmd.Result{})
-		if got := otherDevice(); got != device {
-			t.Errorf("a second stop would get the device %q, want %q", got, device)
-		}
-	}
-	c.Forget(0, "fs")
-	runToEnd(t, c, operation("monitor", "old"), 0)
-	if got := otherDevice(); got != "" {
-		t.Errorf("after an ordinary probe, a second stop would get the device %q", got)
 	}
 }

@@ -52,9 +52,6 @@ type Start struct {
 	Run    Run
 	CallID int
 	Op     lrmd.Op
-	// The Optional flag is set for the second run of a stop or demotion. If the executor exits during the second run,
-	// the next executor must not report that run's outcome as the result of the whole operation.
-	Optional bool
 }
 
 // Kill instructs the caller to kill a running operation. The caller must still notify the

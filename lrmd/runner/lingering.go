@@ -5,7 +5,6 @@ package runner
 
 import (
 	"context"
-	"os"
 	"slices"
 	"sync"
 	"time"
@@ -14,7 +13,6 @@ import (
 	"github.com/quorate/quorate/agents/exec"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/classes"
-	"github.com/quorate/quorate/lrmd/queue"
 )
 
 const (
@@ -79,8 +77,7 @@ func (e *Executor) endFailedMigrations(remnants []remnant) {
 
 // subreaperFor returns the settings for an agent's subreaper, which is a parent process that adopts any processes
 // that the agent leaves behind. It returns nil if the operation cannot change a resource.
-func (e *Executor) subreaperFor(run queue.Start) *agents.Subreaper {
-	op := run.Op
+func (e *Executor) subreaperFor(op lrmd.Op) *agents.Subreaper {
 	if len(changedBy(op)) == 0 {
 		return nil
 	}
@@ -91,12 +88,6 @@ func (e *Executor) subreaperFor(run queue.Start) *agents.Subreaper {
 	}}
 	if outlastsExecutor(op.Action) {
 		s.Handover = e.handoverFile(op.Resource)
-	}
-	if run.Optional {
-		// This is the second run of a stop or demotion, so save its result in a separate file. If this executor
-		// exits, the next executor still waits for the agent, but never reports the result of this run.
-		s.Handover += "-optional"
-		_ = os.Remove(s.Handover) // Remove any result left from an operation of an earlier executor.
 	}
 	return s
 }

@@ -341,7 +341,7 @@ func (e *Executor) buildRequest(s queue.Start) agents.Request {
 	return agents.Request{
 		Provider: s.Op.Agent.Provider, Type: s.Op.Agent.Type, Instance: s.Op.Resource,
 		Action: s.Op.Action, Interval: s.Op.Interval, Timeout: s.Op.Timeout,
-		Params: s.Op.Params, Env: []string{e.envMark(e.boot)}, Subreaper: e.subreaperFor(s), Neighbors: e.currentNeighbors,
+		Params: s.Op.Params, Env: []string{e.envMark(e.boot)}, Subreaper: e.subreaperFor(s.Op), Neighbors: e.currentNeighbors,
 		Started: func(p agents.Process) {
 			e.post(func() {
 				changes := changedBy(s.Op)

@@ -103,7 +103,7 @@ func FromSnapshot(s lrmd.Snapshot) *lrmdv1.Snapshot {
 	for _, i := range s.Instances {
 		p.Instances = append(p.Instances, &lrmdv1.Instance{
 			Resource: i.Resource, Agent: FromAgent(i.Agent), Params: i.Params, Failed: i.Failed, Disowned: i.Disowned,
-			Reloaded: i.Reloaded, Probed: i.Probed, Promoted: i.Promoted,
+			Promoted: i.Promoted,
 		})
 	}
 	return p
@@ -128,8 +128,6 @@ func ToSnapshot(p *lrmdv1.Snapshot) lrmd.Snapshot {
 			Params:   i.GetParams(),
 			Failed:   i.GetFailed(),
 			Disowned: i.GetDisowned(),
-			Reloaded: i.GetReloaded(),
-			Probed:   i.GetProbed(),
 			Promoted: i.GetPromoted(),
 		})
 	}

@@ -449,12 +449,8 @@ type Instance struct {
 	Failed bool `protobuf:"varint,4,opt,name=failed,proto3" json:"failed,omitempty"`
 	// The cluster has given the resource up.
 	Disowned bool `protobuf:"varint,5,opt,name=disowned,proto3" json:"disowned,omitempty"`
-	// The parameters of the last reload, which a stop must undo too.
-	Reloaded map[string]string `protobuf:"bytes,6,rep,name=reloaded,proto3" json:"reloaded,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Set if the resource may be promoted.
-	Promoted bool `protobuf:"varint,7,opt,name=promoted,proto3" json:"promoted,omitempty"`
-	// The parameters of a probe that could not tell which parameters are in effect. A stop must undo them too.
-	Probed        map[string]string `protobuf:"bytes,8,rep,name=probed,proto3" json:"probed,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Promoted      bool `protobuf:"varint,7,opt,name=promoted,proto3" json:"promoted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -524,25 +520,11 @@ func (x *Instance) GetDisowned() bool {
 	return false
 }
 
-func (x *Instance) GetReloaded() map[string]string {
-	if x != nil {
-		return x.Reloaded
-	}
-	return nil
-}
-
 func (x *Instance) GetPromoted() bool {
 	if x != nil {
 		return x.Promoted
 	}
 	return false
-}
-
-func (x *Instance) GetProbed() map[string]string {
-	if x != nil {
-		return x.Probed
-	}
-	return nil
 }
 
 // Hold says that a resource may have a role on this node.
@@ -2360,25 +2342,17 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\x06strays\x18\x05 \x03(\tR\x06strays\x12/\n" +
 	"\tinstances\x18\x06 \x03(\v2\x11.lrmd.v1.InstanceR\tinstances\x12\x1d\n" +
 	"\n" +
-	"with_holds\x18\a \x01(\bR\twithHolds\"\xfa\x03\n" +
+	"with_holds\x18\a \x01(\bR\twithHolds\"\xac\x02\n" +
 	"\bInstance\x12\x1a\n" +
 	"\bresource\x18\x01 \x01(\tR\bresource\x12$\n" +
 	"\x05agent\x18\x02 \x01(\v2\x0e.lrmd.v1.AgentR\x05agent\x125\n" +
 	"\x06params\x18\x03 \x03(\v2\x1d.lrmd.v1.Instance.ParamsEntryR\x06params\x12\x16\n" +
 	"\x06failed\x18\x04 \x01(\bR\x06failed\x12\x1a\n" +
-	"\bdisowned\x18\x05 \x01(\bR\bdisowned\x12;\n" +
-	"\breloaded\x18\x06 \x03(\v2\x1f.lrmd.v1.Instance.ReloadedEntryR\breloaded\x12\x1a\n" +
-	"\bpromoted\x18\a \x01(\bR\bpromoted\x125\n" +
-	"\x06probed\x18\b \x03(\v2\x1d.lrmd.v1.Instance.ProbedEntryR\x06probed\x1a9\n" +
+	"\bdisowned\x18\x05 \x01(\bR\bdisowned\x12\x1a\n" +
+	"\bpromoted\x18\a \x01(\bR\bpromoted\x1a9\n" +
 	"\vParamsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a;\n" +
-	"\rReloadedEntry\x12\x10\n" +
-	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
-	"\vProbedEntry\x12\x10\n" +
-	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"J\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x06\x10\aJ\x04\b\b\x10\tR\breloadedR\x06probed\"J\n" +
 	"\x04Hold\x12\x1a\n" +
 	"\bresource\x18\x01 \x01(\tR\bresource\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\rR\x04role\x12\x12\n" +
@@ -2513,7 +2487,7 @@ func file_lrmd_v1_lrmd_proto_rawDescGZIP() []byte {
 	return file_lrmd_v1_lrmd_proto_rawDescData
 }
 
-var file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
+var file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_lrmd_v1_lrmd_proto_goTypes = []any{
 	(*Agent)(nil),                 // 0: lrmd.v1.Agent
 	(*Op)(nil),                    // 1: lrmd.v1.Op
@@ -2555,86 +2529,82 @@ var file_lrmd_v1_lrmd_proto_goTypes = []any{
 	(*VouchResponse)(nil),         // 37: lrmd.v1.VouchResponse
 	nil,                           // 38: lrmd.v1.Op.ParamsEntry
 	nil,                           // 39: lrmd.v1.Instance.ParamsEntry
-	nil,                           // 40: lrmd.v1.Instance.ReloadedEntry
-	nil,                           // 41: lrmd.v1.Instance.ProbedEntry
-	nil,                           // 42: lrmd.v1.FenceRequest.ParamsEntry
-	nil,                           // 43: lrmd.v1.AlertRequest.EnvEntry
-	(*durationpb.Duration)(nil),   // 44: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 45: google.protobuf.Timestamp
+	nil,                           // 40: lrmd.v1.FenceRequest.ParamsEntry
+	nil,                           // 41: lrmd.v1.AlertRequest.EnvEntry
+	(*durationpb.Duration)(nil),   // 42: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 43: google.protobuf.Timestamp
 }
 var file_lrmd_v1_lrmd_proto_depIdxs = []int32{
 	0,  // 0: lrmd.v1.Op.agent:type_name -> lrmd.v1.Agent
-	44, // 1: lrmd.v1.Op.interval:type_name -> google.protobuf.Duration
-	44, // 2: lrmd.v1.Op.timeout:type_name -> google.protobuf.Duration
-	44, // 3: lrmd.v1.Op.start_delay:type_name -> google.protobuf.Duration
+	42, // 1: lrmd.v1.Op.interval:type_name -> google.protobuf.Duration
+	42, // 2: lrmd.v1.Op.timeout:type_name -> google.protobuf.Duration
+	42, // 3: lrmd.v1.Op.start_delay:type_name -> google.protobuf.Duration
 	38, // 4: lrmd.v1.Op.params:type_name -> lrmd.v1.Op.ParamsEntry
 	1,  // 5: lrmd.v1.Result.op:type_name -> lrmd.v1.Op
-	45, // 6: lrmd.v1.Result.started:type_name -> google.protobuf.Timestamp
-	45, // 7: lrmd.v1.Result.ended:type_name -> google.protobuf.Timestamp
-	44, // 8: lrmd.v1.Result.queued:type_name -> google.protobuf.Duration
-	44, // 9: lrmd.v1.Result.ran:type_name -> google.protobuf.Duration
+	43, // 6: lrmd.v1.Result.started:type_name -> google.protobuf.Timestamp
+	43, // 7: lrmd.v1.Result.ended:type_name -> google.protobuf.Timestamp
+	42, // 8: lrmd.v1.Result.queued:type_name -> google.protobuf.Duration
+	42, // 9: lrmd.v1.Result.ran:type_name -> google.protobuf.Duration
 	2,  // 10: lrmd.v1.Snapshot.results:type_name -> lrmd.v1.Result
 	1,  // 11: lrmd.v1.Snapshot.recurring:type_name -> lrmd.v1.Op
 	1,  // 12: lrmd.v1.Snapshot.in_flight:type_name -> lrmd.v1.Op
 	4,  // 13: lrmd.v1.Snapshot.instances:type_name -> lrmd.v1.Instance
 	0,  // 14: lrmd.v1.Instance.agent:type_name -> lrmd.v1.Agent
 	39, // 15: lrmd.v1.Instance.params:type_name -> lrmd.v1.Instance.ParamsEntry
-	40, // 16: lrmd.v1.Instance.reloaded:type_name -> lrmd.v1.Instance.ReloadedEntry
-	41, // 17: lrmd.v1.Instance.probed:type_name -> lrmd.v1.Instance.ProbedEntry
-	5,  // 18: lrmd.v1.HoldUpdate.holds:type_name -> lrmd.v1.Hold
-	1,  // 19: lrmd.v1.ExecuteRequest.op:type_name -> lrmd.v1.Op
-	7,  // 20: lrmd.v1.ExecuteRequest.permit:type_name -> lrmd.v1.Permit
-	44, // 21: lrmd.v1.CancelRequest.interval:type_name -> google.protobuf.Duration
-	7,  // 22: lrmd.v1.PinRequest.permit:type_name -> lrmd.v1.Permit
-	3,  // 23: lrmd.v1.WatchResponse.snapshot:type_name -> lrmd.v1.Snapshot
-	2,  // 24: lrmd.v1.WatchResponse.result:type_name -> lrmd.v1.Result
-	6,  // 25: lrmd.v1.WatchResponse.update:type_name -> lrmd.v1.HoldUpdate
-	0,  // 26: lrmd.v1.MetadataRequest.agent:type_name -> lrmd.v1.Agent
-	42, // 27: lrmd.v1.FenceRequest.params:type_name -> lrmd.v1.FenceRequest.ParamsEntry
-	44, // 28: lrmd.v1.FenceRequest.timeout:type_name -> google.protobuf.Duration
-	44, // 29: lrmd.v1.FenceRequest.deadline:type_name -> google.protobuf.Duration
-	43, // 30: lrmd.v1.AlertRequest.env:type_name -> lrmd.v1.AlertRequest.EnvEntry
-	44, // 31: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
-	44, // 32: lrmd.v1.FeedRequest.timeout:type_name -> google.protobuf.Duration
-	44, // 33: lrmd.v1.FeedRequest.deadline:type_name -> google.protobuf.Duration
-	44, // 34: lrmd.v1.VouchRequest.deadline:type_name -> google.protobuf.Duration
-	8,  // 35: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
-	10, // 36: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
-	12, // 37: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
-	20, // 38: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
-	22, // 39: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
-	24, // 40: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
-	25, // 41: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
-	26, // 42: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
-	28, // 43: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
-	30, // 44: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
-	32, // 45: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
-	34, // 46: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
-	36, // 47: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
-	14, // 48: lrmd.v1.Notices.Seal:input_type -> lrmd.v1.SealRequest
-	16, // 49: lrmd.v1.Notices.Pin:input_type -> lrmd.v1.PinRequest
-	18, // 50: lrmd.v1.Notices.SetUnits:input_type -> lrmd.v1.SetUnitsRequest
-	9,  // 51: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
-	11, // 52: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
-	13, // 53: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
-	21, // 54: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
-	23, // 55: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
-	27, // 56: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
-	27, // 57: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
-	27, // 58: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
-	29, // 59: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
-	31, // 60: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
-	33, // 61: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
-	35, // 62: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
-	37, // 63: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
-	15, // 64: lrmd.v1.Notices.Seal:output_type -> lrmd.v1.SealResponse
-	17, // 65: lrmd.v1.Notices.Pin:output_type -> lrmd.v1.PinResponse
-	19, // 66: lrmd.v1.Notices.SetUnits:output_type -> lrmd.v1.SetUnitsResponse
-	51, // [51:67] is the sub-list for method output_type
-	35, // [35:51] is the sub-list for method input_type
-	35, // [35:35] is the sub-list for extension type_name
-	35, // [35:35] is the sub-list for extension extendee
-	0,  // [0:35] is the sub-list for field type_name
+	5,  // 16: lrmd.v1.HoldUpdate.holds:type_name -> lrmd.v1.Hold
+	1,  // 17: lrmd.v1.ExecuteRequest.op:type_name -> lrmd.v1.Op
+	7,  // 18: lrmd.v1.ExecuteRequest.permit:type_name -> lrmd.v1.Permit
+	42, // 19: lrmd.v1.CancelRequest.interval:type_name -> google.protobuf.Duration
+	7,  // 20: lrmd.v1.PinRequest.permit:type_name -> lrmd.v1.Permit
+	3,  // 21: lrmd.v1.WatchResponse.snapshot:type_name -> lrmd.v1.Snapshot
+	2,  // 22: lrmd.v1.WatchResponse.result:type_name -> lrmd.v1.Result
+	6,  // 23: lrmd.v1.WatchResponse.update:type_name -> lrmd.v1.HoldUpdate
+	0,  // 24: lrmd.v1.MetadataRequest.agent:type_name -> lrmd.v1.Agent
+	40, // 25: lrmd.v1.FenceRequest.params:type_name -> lrmd.v1.FenceRequest.ParamsEntry
+	42, // 26: lrmd.v1.FenceRequest.timeout:type_name -> google.protobuf.Duration
+	42, // 27: lrmd.v1.FenceRequest.deadline:type_name -> google.protobuf.Duration
+	41, // 28: lrmd.v1.AlertRequest.env:type_name -> lrmd.v1.AlertRequest.EnvEntry
+	42, // 29: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
+	42, // 30: lrmd.v1.FeedRequest.timeout:type_name -> google.protobuf.Duration
+	42, // 31: lrmd.v1.FeedRequest.deadline:type_name -> google.protobuf.Duration
+	42, // 32: lrmd.v1.VouchRequest.deadline:type_name -> google.protobuf.Duration
+	8,  // 33: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
+	10, // 34: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
+	12, // 35: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
+	20, // 36: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
+	22, // 37: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
+	24, // 38: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
+	25, // 39: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
+	26, // 40: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
+	28, // 41: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
+	30, // 42: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
+	32, // 43: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
+	34, // 44: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
+	36, // 45: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
+	14, // 46: lrmd.v1.Notices.Seal:input_type -> lrmd.v1.SealRequest
+	16, // 47: lrmd.v1.Notices.Pin:input_type -> lrmd.v1.PinRequest
+	18, // 48: lrmd.v1.Notices.SetUnits:input_type -> lrmd.v1.SetUnitsRequest
+	9,  // 49: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
+	11, // 50: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
+	13, // 51: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
+	21, // 52: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
+	23, // 53: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
+	27, // 54: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
+	27, // 55: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
+	27, // 56: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
+	29, // 57: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
+	31, // 58: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
+	33, // 59: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
+	35, // 60: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
+	37, // 61: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
+	15, // 62: lrmd.v1.Notices.Seal:output_type -> lrmd.v1.SealResponse
+	17, // 63: lrmd.v1.Notices.Pin:output_type -> lrmd.v1.PinResponse
+	19, // 64: lrmd.v1.Notices.SetUnits:output_type -> lrmd.v1.SetUnitsResponse
+	49, // [49:65] is the sub-list for method output_type
+	33, // [33:49] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_lrmd_v1_lrmd_proto_init() }
@@ -2653,7 +2623,7 @@ func file_lrmd_v1_lrmd_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_lrmd_v1_lrmd_proto_rawDesc), len(file_lrmd_v1_lrmd_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   44,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   2,
 		},
