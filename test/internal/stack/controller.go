@@ -276,7 +276,10 @@ func (c *controller) act(a step.Action) {
 		c.end(a.Err)
 	case step.StartStateDone:
 		c.m.startStateDoneAt = c.m.bootID()
-	case step.RunEnded, step.Note, step.Draining, step.Alert:
+	case step.Alert:
+		env := a.Call.Env
+		c.w.logf(c.m, "alert: %s of %s: %s", env["CRM_alert_kind"], env["CRM_alert_node"], env["CRM_alert_task"]+env["CRM_alert_attribute_name"])
+	case step.RunEnded, step.Note, step.Draining:
 	default:
 		c.delegateAction(a)
 	}
@@ -351,6 +354,8 @@ func (c *controller) setTimer(a step.SetTimer) {
 func (c *controller) feed(a step.Feed) {
 	switch b := c.m.bus; {
 	case c.leaving:
+	case c.pathFault("watchdog") != "":
+		c.deliver(answerStream, step.Fed{Timeout: a.Timeout, Err: errors.New("there is no watchdog device")})
 	case a.IfQuorate && (!b.running() || !b.quorate()):
 	case !c.m.procs[executorDaemon].running():
 		if st := &c.m.fencingStatus; !st.armed {

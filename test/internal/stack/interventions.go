@@ -17,23 +17,30 @@ import (
 
 // withInterventions adds the steps that only written scenarios use to a table of verbs.
 func withInterventions(verbs map[string]verb) map[string]verb {
-	verbs["boot"] = verb{(*world).bootByHand, "node=M no-controller=D"}
+	verbs["boot"] = verb{(*world).bootByHand, "node=M no-controller=D without=watchdog|sbd"}
 	verbs["by-hand"] = verb{(*world).actByHand, "resource=S node=M do=start|move|promote"}
 	verbs["empty-status"] = verb{(*world).emptyStatusSection, ""}
 	verbs["report-failure"] = verb{(*world).reportFailure, "resource=S"}
 	verbs["force-removal"] = verb{(*world).forceRemoval, "node=M"}
 	verbs["commit"] = verb{(*world).commitWithDeadline, "xml=S within=D temporary=S"}
 	verbs["confirm-commit"] = verb{(*world).confirmCommit, ""}
-	verbs["kick"] = verb{(*world).kickNode, "node=M timeout=D"}
+	verbs["kick"] = verb{(*world).kickNode, "node=M timeout=D late=S"}
 	return verbs
 }
 
 // bootByHand starts machines or their stacks ahead of the time that an earlier step has set. With the argument
-// "no-controller", their controllers cannot start for that long.
+// "no-controller", their controllers cannot start for that long. With "without", they lack a watchdog device from now
+// on, or an SBD watcher until their next boot.
 func (w *world) bootByHand(l Line) {
 	for _, m := range w.pickAll(l.text("node", "node1")) {
 		m.plans++
 		m.restorePower()
+		switch l.text("without", "") {
+		case "watchdog":
+			w.badPaths = append(w.badPaths, badPath{m.name, "watchdog", "missing"})
+		case "sbd":
+			m.guard = nil
+		}
 		if d := l.duration("no-controller", 0); d > 0 {
 			m.absent[controllerDaemon] = w.now + d
 			w.noteFencingCause(m, "its controller does not start")
@@ -94,7 +101,9 @@ func (w *world) commitWithDeadline(l Line) {
 		begin = trial.BeginTemporary
 	}
 	w.patchCIB(l, func(m *machine, root *etree.Element) (*etree.Element, error) {
-		next, err := begin(root, w.edited(root, l), m.wall(), l.duration("within", time.Minute))
+		after := w.edited(root, l).Copy()
+		after.Attr = root.Attr // Only the CIB daemon advances the version.
+		next, err := begin(root, after, m.wall(), l.duration("within", time.Minute))
 		if err != nil {
 			return nil, err
 		}
@@ -123,6 +132,7 @@ func (w *world) patchCIB(l Line, derive func(*machine, *etree.Element) (*etree.E
 
 // kickNode asks for a fencing as a lock manager does that has lost its peer in the present ring. The lock manager gives
 // the peer's locks away after a success, so the boot that it has lost must then be off or cut off from the disks.
+// With the argument "late", the lock manager lost its peer before the present ring was formed.
 func (w *world) kickNode(l Line) {
 	target, via := w.pick(l.text("node", "node1")), w.adminNode(l, controllerDaemon)
 	if via == nil {
@@ -130,6 +140,9 @@ func (w *world) kickNode(l Line) {
 	}
 	ring, boots, recordEnd := via.bus.ring.id.Seq, target.boots, w.onFencingRequested(via, target)
 	call := step.FenceFailed{Node: target.id, Action: "reboot", Timeout: l.duration("timeout", time.Minute), Ring: ring, FailedIn: ring}
+	if l.has("late") {
+		call.FailedIn--
+	}
 	w.afterFault(call.Timeout, func() {})
 	w.command(l, func(t step.Token) step.Event { call.Token = t; return call }, func(err error) {
 		recordEnd(err)
