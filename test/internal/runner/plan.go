@@ -123,7 +123,7 @@ func (s suite) commands(testCounts map[*testPackage]int) [][]string {
 }
 
 // slowestPackages begin first in the quick tier, so that no core is idle while they finish.
-var slowestPackages = []string{stackDir, "crmd/core", "messaging/engine", "cib/replica"}
+var slowestPackages = []string{stackDir, "messaging/engine", "cib/replica"}
 
 // quickCommands returns the arguments of the "go test" commands of the quick tier. Unit tests and simulations come
 // first, and the tests on booted nodes follow. Those bypass Go's test cache, because the cache does not notice changes to

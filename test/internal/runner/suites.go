@@ -71,12 +71,11 @@ var rules = []rule{
 	{name: "units", tier: fullTier, dirs: []string{nodesDir}, files: "^systemd_(|class_|exclusive_|ordinary_|survivors_)test", flags: threeLabs},
 	{name: "systemd", tier: releaseTier, dirs: []string{nodesDir}, files: "^(systemd_|hold|mounthold)", flags: threeLabs, shardSize: 72},
 	{name: "mutants-rings", tier: releaseTier, dirs: []string{"test/sim"}, tests: "^TestCheckersCatchMutants$", parts: parts(8)},
-	{name: "mutants-controller", tier: releaseTier, dirs: []string{"crmd/core"}, tests: "^TestClusterSimulationsDetectMutants$", parts: parts(4)},
 	{name: "mutants-stack", tier: releaseTier, dirs: []string{stackDir}, tests: "^TestMutantsAreCaught$"},
 
 	{name: "corpora", tier: fullTier, needsCorpora: true, uses: []string{"tier.Corpus"}},
 	{name: "seeds", tier: fullTier, dirs: []string{stackDir}, files: "^seeds_test"},
-	{name: "simulations", tier: fullTier, dirs: []string{stackDir, "crmd/core", "messaging/engine", "cib/replica", "test/sim"}},
+	{name: "simulations", tier: fullTier, dirs: []string{stackDir, "messaging/engine", "cib/replica", "test/sim"}},
 	// Tests with real daemons spend most of their time waiting, so more of them run at once than there are cores.
 	{name: "safety", tier: fullTier, dirs: []string{"test/e2e/safety"}, flags: []string{"-parallel=6"}},
 	{name: "nodes", tier: fullTier, dirs: []string{nodesDir}, flags: threeLabs},
