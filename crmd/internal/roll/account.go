@@ -168,10 +168,16 @@ func (m *Member) change(machine Machine, resource string, alter func()) {
 // Pin returns the permit with which an executor expects a live migration from the named node, or with which it stops
 // expecting one if the name is empty. For a remote node, it fails until this member's report has been delivered. Before that,
 // another member may have attached the node and begun a migration that this member has yet to read about.
+//
+// The caller sends the claim once the permit is settled and [Member.Own] still lists the pin. It unpins only in an open round,
+// if no claim of its own for the resource is due or under way, and the source is accounted for and has no outgoing hold.
 func (m *Member) Pin(machine Machine, resource, source string) (p hold.Permit, err error) {
 	a := m.accounts[machine]
 	if a == nil || !a.isReported || m.table.speakerFor(machine) != m.self {
 		return p, ErrAbsent
+	}
+	if m.isSpoiled {
+		return p, ErrNotOpen // The other nodes may count this one as down, so it must not gain a hold.
 	}
 	var adds []hold.Hold
 	if source != "" {

@@ -20,12 +20,15 @@
 // a claim only after all members have stored it. That gives (b). The reports, the permits and (b) give (c), and (c) means
 // that no resource runs on too many machines.
 //
-// The caller must provide three things:
+// The caller must provide four things:
 //
 //   - The members of a round receive prefixes of one sequence of messages, which keeps the order of each sender. All
 //     nodes see their rounds in the same order.
 //   - With more than two nodes, two rounds never have quorum at once; see [Member.ConfirmQuorum].
-//   - A successful fencing has erased the target's [Memory], by a reset or by [Member.Distrust].
+//   - A successful fencing has erased the target's [Memory], by a reset or by [Member.Distrust]. A node that survives
+//     its fencing has no holds or permits, or has lost the access that they need. It calls [Member.Restart] only after an
+//     echo through the group has renewed its lease.
+//   - A live migration fails if its target has been reset since the target pinned the resource.
 //
 // The package is pure, and not safe for concurrent use.
 package roll

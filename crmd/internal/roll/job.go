@@ -39,7 +39,8 @@ func (m *Member) EndJob(j *Job) {
 	m.proceed()
 }
 
-// Declare says that a machine holds nothing now, for a reason other than a fencing.
+// Declare says that a machine holds nothing now, for a reason other than a fencing. That is true of a guest if all other
+// machines are accounted for, and none of them holds its container.
 func (m *Member) Declare(target Machine) {
 	if m.table != nil && !m.isLeaving && !m.declared[target] && m.mayBeDown(target) {
 		m.declared[target] = true

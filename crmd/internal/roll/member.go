@@ -76,7 +76,8 @@ type roundState struct {
 // New returns a member that is in no round. The process name is unique to this controller. The memory is the last one that
 // was saved since the machine booted.
 func New(self Machine, process string, saved Memory) *Member {
-	m := &Member{self: self, process: process, accounts: map[Machine]*account{self: newAccount()}, isTrusted: saved.Trusted, memory: bounds{}}
+	m := &Member{self: self, process: process, isTrusted: saved.Trusted, memory: bounds{}}
+	m.accounts = map[Machine]*account{self: newAccount()}
 	for machine, list := range saved.Away {
 		m.learn(machine, list)
 	}
@@ -97,7 +98,7 @@ func (m *Member) Take() Output {
 // Enter begins a round. The members include this node. The caller sets isUnbroken if no round can have had quorum without
 // this node since the previous round began, or if the cluster has only two nodes.
 func (m *Member) Enter(round Round, members []Machine, isUnbroken bool) {
-	m.endRound(isUnbroken)
+	m.endRound(isUnbroken && m.table != nil)
 	if m.isLeaving || !m.IsSealed() {
 		return
 	}

@@ -4,91 +4,90 @@
 package roll_test
 
 import (
+	"fmt"
 	"slices"
-	"strconv"
 	"testing"
 
 	"github.com/quorate/quorate/crmd/internal/roll"
 	"github.com/quorate/quorate/lrmd/hold"
 )
 
-// web is the resource that the model follows.
-var web = hold.Hold{Resource: "web"}
+// This file has the cluster in which the real members run, and its group messaging.
 
-// A world runs the real members and gates, with a queue wherever the product has one. It takes each step in the model
+var (
+	web = hold.Hold{Resource: "web"} // runs on cluster nodes, and is the resource that the main model follows
+	vm  = hold.Hold{Resource: "vm"}  // migrates
+	box = hold.Hold{Resource: "box"} // the container of the guest
+
+	far, guest = roll.Remote("far"), roll.Remote("guest")
+)
+
+// A world runs the real members and gates, with a queue wherever the product has one. It takes each step in the main model
 // too, and fails if the model does not allow that step.
 type world struct {
-	t        *testing.T
-	model    model
-	state    modelState
-	names    []roll.Machine
-	machines []*machine
-	rounds   []*round // indexed by their IDs in the model
-	steps    [][]any
-	seals    int
-	starts   int
+	t     *testing.T
+	model model
+	state modelState
+	// isSynchronous is set if a round delivers nothing to a node after the node's next round has begun, as in a real ring.
+	isSynchronous bool
+
+	names     []roll.Machine // of the cluster nodes
+	remotes   []roll.Machine
+	nodes     []*node
+	executors map[roll.Machine]*executor
+	rounds    []*round // indexed by their IDs in the model
+
+	serial int // numbers the seals and the controller processes
+	steps  [][]any
+	counts map[string]int // of the notable events
 }
 
 type round struct {
-	id      int
-	members []roll.Machine
-	sent    [maxNodes][]roll.Message // not yet ordered, by sender
-	log     []delivery
-	witness *roll.Member // has read the whole log
+	id        int
+	name      roll.Round
+	members   set
+	processes [maxNodes]int
+	log       []*delivery
+	cut       [maxNodes]int // one more than the number of deliveries that a member can read, or 0
+	witness   *roll.Member  // has read the whole log
+	isDoomed  bool          // a report for an earlier round has counted
+	next      *round        // the round that a Restart has begun
 }
-
-func (r *round) name() roll.Round { return roll.Round(strconv.Itoa(r.id)) }
 
 // A delivery is a message or a claim.
 type delivery struct {
 	from      roll.Machine
+	sentIn    *round
 	msg       roll.Message
 	claim     *roll.Claim
+	migration *migration
 	isGranted bool
 }
 
-type machine struct {
-	*roll.Member
-	saved     roll.Memory
-	round     *round
-	read      int // the number of deliveries that the controller has read
-	isLeaving bool
-	jobs      []*job
-
-	gate     hold.Gate
-	holds    []hold.Hold
-	running  []hold.Hold
-	requests []request // on their way to the executor, in any order
-	notices  []func()  // on their way to the controller, in order
-}
-
-// A request is an activation, or asks for a seal if it has no hold.
-type request struct {
-	hold   hold.Hold
-	permit hold.Permit
-}
-
-type job struct {
-	*roll.Job
-	target   int
-	hasActed bool
-}
-
-func newWorld(t *testing.T, nodes int, quorum quorumRule) *world {
-	w := &world{t: t, model: model{nodes: nodes, quorum: quorum}}
-	for node := range nodes {
-		w.names = append(w.names, roll.Machine("node"+strconv.Itoa(node)))
+func newWorld(t *testing.T, nodes int, quorum quorumRule, remotes ...roll.Machine) *world {
+	w := &world{
+		t: t, model: model{nodes: nodes, quorum: quorum}, isSynchronous: true, remotes: remotes,
+		executors: map[roll.Machine]*executor{}, counts: map[string]int{},
 	}
-	for _, name := range w.names {
-		w.machines = append(w.machines, &machine{Member: roll.New(name, w.names, roll.Memory{})})
+	for i := range nodes {
+		w.names = append(w.names, roll.Machine(fmt.Sprint("node", i)))
+		w.nodes = append(w.nodes, &node{index: i, name: w.names[i]})
+	}
+	for _, name := range w.machines() {
+		w.executors[name] = &executor{name: name}
+	}
+	for _, n := range w.nodes {
+		w.restart(n)
 	}
 	return w
 }
 
+func (w *world) machines() []roll.Machine { return slices.Concat(w.names, w.remotes) }
+
 func (w *world) require(ok bool, format string, args ...any) {
 	if !ok {
 		w.t.Helper()
-		for _, step := range w.steps {
+		for _, step := range w.steps[max(0, len(w.steps)-300):] {
 			w.t.Log(step...)
 		}
 		w.t.Fatalf(format, args...)
@@ -101,283 +100,261 @@ func (w *world) note(step ...any) { w.steps = append(w.steps, step) }
 // follow requires that the model has allowed a step.
 func (w *world) follow(isAllowed bool, what string) {
 	w.require(isAllowed, "the model does not allow this: %s", what)
-	for node, m := range w.machines {
-		if !m.mayStillStart(w.names[node]) {
-			w.model.expire(&w.state, node)
+	for _, n := range w.nodes {
+		if w.state.granted.has(n.index) && !w.mayStillStart(n) {
+			w.model.expire(&w.state, n.index)
 		}
 	}
 	w.model.settle(&w.state)
-}
-
-// mayStillStart reports whether a granted claim for web can still reach the executor and be admitted.
-func (m *machine) mayStillStart(name roll.Machine) bool {
-	for _, r := range m.requests {
-		if gate := m.gate; r.hold == web && gate.Admit(r.permit) == nil {
-			return true
+	for _, r := range w.state.rounds[:w.state.live] {
+		for _, n := range w.nodes {
+			n.isBroken = n.isBroken || r.hasVote && !r.members.has(n.index)
 		}
 	}
-	return m.round != nil && !m.isLeaving && slices.ContainsFunc(m.round.log[m.read:], func(d delivery) bool {
-		return d.isGranted && d.claim.Machine == name && d.claim.Hold == web
+}
+
+// mayStillStart reports whether a granted claim for web can still reach a node's executor and be admitted.
+func (w *world) mayStillStart(n *node) bool {
+	e := w.executors[n.name]
+	isWeb := func(r request) bool { return r.hold == web && e.wouldAdmit(r) }
+	if slices.ContainsFunc(e.requests, isWeb) || slices.ContainsFunc(n.grants, func(g grant) bool { return isWeb(g.request) }) {
+		return true
+	}
+	return n.round != nil && !n.IsSpoiled() && slices.ContainsFunc(n.round.log[n.read:], func(d *delivery) bool {
+		return d.isGranted && d.claim.Machine == n.name && d.claim.Hold == web
 	})
 }
 
-// flush executes the output of a node's member.
-func (w *world) flush(node int) {
-	m := w.machines[node]
-	out := m.Take()
-	if out.Save != nil {
-		m.saved = *out.Save
-	}
-	if out.Seal {
-		m.requests = append(m.requests, request{})
-	}
-	w.follow(true, "")
-	for _, msg := range out.Send {
-		m.round.sent[node] = append(m.round.sent[node], msg)
-		switch r := w.state.roundOf(node); {
-		case msg.Kind == roll.Ready:
-			w.follow(w.model.sendReady(&w.state, node), "Ready")
-		case msg.Kind == roll.Leave && r != nil:
-			w.follow(w.model.leave(&w.state, node), "Leave")
-		case msg.Kind == roll.Down:
-			w.follow(r != nil && r.away.idle.has(slices.Index(w.names, msg.Target)), "Down")
-		}
-	}
-	w.require(!m.saved.Trusted || w.state.trusted.has(node), "node %d is trusted, unlike in the model", node)
-	known := w.state.away[node].and(facts{w.state.fenced[node], w.state.fenced[node]})
-	for name, holds := range m.saved.Away {
-		other := slices.Index(w.names, name)
-		w.require(known.idle.has(other) || known.known.has(other) && slices.Contains(holds, web),
-			"node %d knows more about node %d than in the model", node, other)
-	}
+// inModel returns the index of a round in the model, or -1.
+func (w *world) inModel(r *round) int {
+	return slices.IndexFunc(w.state.rounds[:w.state.live], func(mr modelRound) bool { return int(mr.id) == r.id })
 }
 
-// form begins a round, unless the model has no room for it.
-func (w *world) form(members set, hasVote bool) *round {
-	r := &round{id: len(w.rounds), witness: roll.New("witness", w.names, roll.Memory{})}
-	if !w.model.form(&w.state, r.id, members, hasVote) {
-		return nil
-	}
-	for node, name := range w.names {
-		if members.has(node) {
-			r.members = append(r.members, name)
+func (w *world) membersOf(r *round) (names []roll.Machine) {
+	for i, name := range w.names {
+		if r.members.has(i) {
+			names = append(names, name)
 		}
 	}
-	w.note("form", r.id, r.members, hasVote)
-	r.witness.Enter(r.name(), r.members)
+	return names
+}
+
+func (r *round) lists(n *node) bool {
+	return r.members.has(n.index) && r.processes[n.index] == n.process
+}
+
+// form begins a round, unless the model has no room for it. The round reuses a name whenever [roll.Round] allows that.
+func (w *world) form(members set, hasVote bool) *round {
+	r := &round{id: len(w.rounds), name: roll.Round(fmt.Sprint(len(w.rounds))), members: members}
+	for _, n := range w.nodes {
+		if members.has(n.index) {
+			r.processes[n.index] = n.process
+		}
+	}
+	for _, former := range slices.Backward(w.rounds) {
+		if former.members&members != 0 && !former.members.covers(members) {
+			break
+		}
+		if former.processes == r.processes {
+			r.name = former.name // The earliest one wins, so this is not a name that a Restart has made.
+		}
+	}
+	if former := w.latestOf(members); former != nil && former.name == r.name && former.next == nil && len(w.rounds)%2 == 0 {
+		r.name = roll.Round(fmt.Sprint(r.id)) // A new ring has the same members.
+	}
+	return w.add(r, hasVote)
+}
+
+func (w *world) add(r *round, hasVote bool) *round {
+	if !w.model.form(&w.state, r.id, r.members, hasVote) {
+		return nil
+	}
+	w.note("form", r.id, r.name, w.membersOf(r), hasVote)
+	r.witness = roll.New("witness", "", roll.Memory{})
+	r.witness.OnUpdate("witness", hold.Update{Seal: "first"})
+	r.witness.Enter(r.name, w.membersOf(r), false)
 	w.rounds = append(w.rounds, r)
+	for _, n := range w.nodes {
+		if !r.lists(n) {
+			w.state.rounds[w.state.live-1].awaited &^= only(n.index)
+		}
+	}
+	w.follow(true, "")
 	return r
 }
 
-func (w *world) enter(node int, r *round) {
-	at := slices.IndexFunc(w.state.rounds[:w.state.live], func(mr modelRound) bool { return mr.id == r.id })
-	if at < 0 || !w.model.enter(&w.state, node, at) {
-		return
+// latestOf returns the latest round that lists any of the given nodes, or nil.
+func (w *world) latestOf(nodes set) *round {
+	for _, r := range slices.Backward(w.rounds) {
+		if r.members&nodes != 0 {
+			return r
+		}
 	}
-	w.note("enter", node, r.id)
-	m := w.machines[node]
-	m.round, m.read = r, 0
-	m.Enter(r.name(), r.members)
-	w.flush(node)
+	return nil
 }
 
-func (w *world) confirmQuorum(node int) {
-	if r := w.state.roundOf(node); r != nil && r.hasVote {
-		w.machines[node].ConfirmQuorum()
-		w.flush(node)
-	}
-}
-
-// order appends a node's oldest unordered message to the log of a round.
-func (w *world) order(node int, r *round) bool {
-	if len(r.sent[node]) == 0 {
+// enter moves a node to a later round, if that is possible.
+func (w *world) enter(n *node, r *round) bool {
+	at := w.inModel(r)
+	isRestart := slices.ContainsFunc(w.rounds[:r.id], func(former *round) bool { return former.next == r })
+	if at < 0 || isRestart || n.isLeaving || !n.IsSealed() || !w.state.rounds[at].awaited.has(n.index) {
 		return false
 	}
-	w.note("order", node, r.sent[node][0])
-	r.append(w.names[node], r.sent[node][0])
-	r.sent[node] = r.sent[node][1:]
+	isUnbroken := !n.isBroken || len(w.nodes) == 2
+	n.Enter(r.name, w.membersOf(r), isUnbroken)
+	w.onEntered(n, r)
+	w.flush(n)
 	return true
 }
 
-func (r *round) append(from roll.Machine, msg roll.Message) {
-	r.log = append(r.log, delivery{from: from, msg: msg})
-	r.witness.Deliver(from, msg)
+func (w *world) onEntered(n *node, r *round) {
+	w.note("enter", n.name, r.id)
+	w.require(n.Round() == r.name, "%s is in round %s, want %s", n.name, n.Round(), r.name)
+	n.round, n.read, n.isBroken, n.newcomers = r, 0, false, n.newcomers&^r.members
+	n.pins = slices.DeleteFunc(n.pins, func(p *migration) bool { return p.isClaimed })
+	for _, former := range w.rounds[:r.id] {
+		for i := range w.nodes {
+			if w.isSynchronous && r.members.has(i) && former.cut[i] == 0 {
+				former.cut[i] = len(former.log) + 1
+			}
+		}
+	}
+	w.follow(w.model.enter(&w.state, n.index, w.inModel(r)), "entering a round")
 }
 
-// claim appends a claim to the log of a round, and returns the verdict.
-func (w *world) claim(r *round, c roll.Claim) error {
-	foreseen := r.witness.Check(c)
-	_, err := r.witness.Claim(c)
-	w.note("claim", r.id, c, err)
-	w.require((foreseen == nil) == (err == nil), "Check returned %v, and Claim returned %v", foreseen, err)
-	r.log = append(r.log, delivery{claim: &c, isGranted: err == nil})
-	node := slices.Index(w.names, c.Machine)
-	if mr := w.state.roundOf(node); err == nil && c.Hold == web && mr != nil && mr.id == r.id {
-		w.follow(w.model.claim(&w.state, node), "a claim")
+// order appends a node's oldest message to the log of the round in which it was sent, or of a later one. A message that is
+// ordered in a round which everybody has left is lost.
+func (w *world) order(n *node, r *round) bool {
+	if len(n.outbox) == 0 || !r.lists(n) || r.id < max(n.outbox[0].sentIn.id, n.orderedIn) {
+		return false
 	}
-	return err
+	d := n.outbox[0]
+	isRestart := d.msg.Kind == roll.Restart && d.msg.Round == r.name
+	if r.next != nil || isRestart && (w.latestOf(r.members) != r || w.state.live == maxRounds || w.inModel(r) < 0) {
+		return false
+	}
+	n.outbox, n.orderedIn, r.log = n.outbox[1:], r.id, append(r.log, d)
+	if d.claim != nil {
+		w.orderClaim(r, d)
+		return true
+	}
+	isValid := r.witness.Deliver(d.from, d.msg)
+	w.note("order", r.id, d.from, d.msg, isValid)
+	switch {
+	case !isValid:
+	case isRestart:
+		w.counts["restarts of a round"]++
+		next := &round{id: len(w.rounds), name: r.witness.Round(), members: r.members, processes: r.processes}
+		r.next = w.add(next, w.state.rounds[w.inModel(r)].hasVote)
+	case d.sentIn == r:
+	case d.msg.Kind == roll.Report:
+		w.counts["stale reports"]++
+		r.isDoomed = true
+	case d.msg.Kind == roll.Leave && w.inModel(r) >= 0:
+		w.counts["departures in a later round"]++
+		w.follow(w.model.leave(&w.state, n.index, w.inModel(r)), "a late Leave")
+	default:
+		w.require(r.isDoomed || d.msg.Kind == roll.Leave, "a message for an earlier round has counted")
+	}
+	w.require(!r.isDoomed || !r.witness.IsOpen(), "round %d has opened with a stale report", r.id)
+	return true
+}
+
+func (w *world) orderClaim(r *round, d *delivery) {
+	c := *d.claim
+	foreseen := r.witness.Check(c)
+	_, err := r.witness.Claim(d.from, c)
+	w.note("claim", r.id, d.from, c, err)
+	w.require(foreseen == nil || err != nil, "Claim grants what Check refuses with %v", foreseen)
+	w.require(foreseen != nil || err == nil || c.Hold.Role == hold.Outgoing, "Claim refuses with %v what Check grants", err)
+	if d.isGranted = err == nil; d.isGranted && c.Hold == web {
+		if n := w.nodes[slices.Index(w.names, c.Machine)]; n.round == r && !n.IsSpoiled() {
+			w.follow(w.model.claim(&w.state, n.index), "a claim")
+		}
+	}
 }
 
 // deliver lets a controller read the next entry of its round's log.
-func (w *world) deliver(node int) bool {
-	m := w.machines[node]
-	if m.round == nil || m.read == len(m.round.log) {
+func (w *world) deliver(n *node) bool {
+	r := n.round
+	if r == nil || n.isLeaving || n.read == len(r.log) {
 		return false
 	}
-	d := m.round.log[m.read]
-	m.read++
-	w.note("deliver", node, m.read)
-	if d.claim == nil {
-		m.Deliver(d.from, d.msg)
-	} else if permit, err := m.Claim(*d.claim); permit != (hold.Permit{}) {
-		w.require(d.isGranted, "node %d has granted a claim that another member refused", node)
-		m.requests = append(m.requests, request{d.claim.Hold, permit})
-	} else if d.claim.Machine != w.names[node] && !m.HasLeft() {
-		w.require(d.isGranted == (err == nil), "node %d has reached another verdict: %v", node, err)
+	if cut := r.cut[n.index]; cut > 0 && n.read >= cut-1 {
+		return false
 	}
-	w.flush(node)
+	d := r.log[n.read]
+	n.read++
+	w.note("deliver", n.name, n.read)
+	if d.claim != nil {
+		w.onClaim(n, d)
+	} else if n.Deliver(d.from, d.msg) && d.msg.Kind == roll.Restart {
+		w.onEntered(n, r.next)
+	}
+	w.flush(n)
 	return true
 }
 
-// execute lets an executor handle one of its requests.
-func (w *world) execute(node, index int) {
-	m := w.machines[node]
-	r := m.requests[index]
-	w.note("execute", node, r)
-	started := hold.Hold{Resource: r.hold.Resource}
-	switch {
-	case r == request{}:
-		w.seals++
-		seal, holds := hold.Seal(strconv.Itoa(w.seals)), slices.Clone(m.holds)
-		m.gate.Seal(seal)
-		m.notices = append(m.notices, func() { m.OnSealed(seal, holds) })
-	case m.gate.Admit(r.permit) != nil, r.hold.Promoted && !slices.Contains(m.holds, started):
-		m.notices = append(m.notices, func() { m.Reseal() })
-	default:
-		m.holds, m.running = with(m.holds, r.hold), with(m.running, r.hold)
-		w.starts++
-		w.follow(r.hold != web || w.model.activate(&w.state, node), "a start")
+// A queue names a place where something can be delayed.
+type queue struct {
+	kind    queueKind
+	machine roll.Machine
+}
+
+type queueKind int
+
+const (
+	sealQueue queueKind = iota
+	permitQueue
+	inboxQueue
+	outboxQueue
+	noticeQueue
+	grantQueue
+	queueKinds
+)
+
+// flow moves each queue that is not stalled by one step, and reports whether anything has happened.
+func (w *world) flow(stalled ...queue) (isBusy bool) {
+	moves := func(kind queueKind, machine roll.Machine) bool {
+		return !slices.Contains(stalled, queue{kind, machine})
 	}
-	m.requests = slices.Delete(m.requests, index, index+1)
-	w.follow(true, "")
-}
-
-func with(holds []hold.Hold, h hold.Hold) []hold.Hold {
-	if slices.Contains(holds, h) {
-		return holds
-	}
-	return append(holds, h)
-}
-
-// suspect adds a hold, as a failed probe does.
-func (w *world) suspect(node int, h hold.Hold) {
-	w.note("suspect", node, h)
-	m := w.machines[node]
-	m.holds = with(m.holds, h)
-	m.notices = append(m.notices, func() { m.OnFound([]hold.Hold{h}) })
-}
-
-// stop stops or demotes a resource.
-func (w *world) stop(node int, h hold.Hold) {
-	w.note("stop", node, h)
-	m := w.machines[node]
-	ended, position := with([]hold.Hold{h}, hold.Hold{Resource: h.Resource, Promoted: true}), m.gate.Position()
-	hasEnded := func(h hold.Hold) bool { return slices.Contains(ended, h) }
-	m.holds, m.running = slices.DeleteFunc(m.holds, hasEnded), slices.DeleteFunc(m.running, hasEnded)
-	m.notices = append(m.notices, func() { m.OnReleased(ended, position) })
-	w.follow(h != web || w.model.stop(&w.state, node), "a stop")
-}
-
-// notify lets a controller read the next notice from its executor.
-func (w *world) notify(node int) bool {
-	m := w.machines[node]
-	if len(m.notices) == 0 {
-		return false
-	}
-	w.note("notify", node)
-	m.notices[0]()
-	m.notices = m.notices[1:]
-	w.flush(node)
-	return true
-}
-
-func (w *world) leave(node int) {
-	w.note("leave", node)
-	w.machines[node].isLeaving = true
-	w.machines[node].Leave()
-	w.flush(node)
-}
-
-// restart replaces a node's controller. Requests of the former controller can still reach the executor.
-func (w *world) restart(node int) {
-	w.note("restart", node)
-	m := w.machines[node]
-	m.Member = roll.New(w.names[node], w.names, m.saved)
-	m.round, m.isLeaving, m.jobs, m.notices = nil, false, nil, nil
-	w.follow(w.model.disconnect(&w.state, node), "a restart")
-}
-
-func (w *world) reset(node int) {
-	w.note("reset", node)
-	*w.machines[node] = machine{Member: roll.New(w.names[node], w.names, roll.Memory{})}
-	w.follow(w.model.reset(&w.state, node), "a reset")
-}
-
-func (w *world) beginJob(runner, target int) *job {
-	w.note("begin fencing", runner, target)
-	m := w.machines[runner]
-	j := &job{Job: m.BeginJob(w.names[target]), target: target}
-	m.jobs = append(m.jobs, j)
-	return j
-}
-
-// advanceJob lets the device act, or answer if it has acted.
-func (w *world) advanceJob(runner int, j *job) {
-	if !j.hasActed {
-		j.hasActed = true
-		w.reset(j.target)
-		return
-	}
-	w.note("fencing succeeds", runner, j.target)
-	w.machines[runner].Succeed(j.Job)
-	w.flush(runner)
-}
-
-func (w *world) endJob(runner int, j *job) {
-	w.note("end fencing", runner, j.target)
-	m := w.machines[runner]
-	m.jobs = slices.DeleteFunc(m.jobs, func(other *job) bool { return other == j })
-	m.EndJob(j.Job)
-	w.flush(runner)
-}
-
-// drain empties all queues.
-func (w *world) drain() {
-	for isBusy := true; isBusy; {
-		isBusy = false
-		for node, m := range w.machines {
-			for len(m.requests) > 0 {
-				w.execute(node, 0)
-			}
-			w.confirmQuorum(node)
-			if w.notify(node) || m.round != nil && w.order(node, m.round) || w.deliver(node) {
-				isBusy = true
-			}
+	for _, name := range w.machines() {
+		e := w.executors[name]
+		if i := slices.IndexFunc(e.requests, func(r request) bool {
+			return r.tag != "" && moves(sealQueue, name) || r.tag == "" && moves(permitQueue, name)
+		}); i >= 0 {
+			w.execute(e, i)
+			isBusy = true
 		}
+	}
+	for _, n := range w.nodes {
+		latest := w.latestOf(only(n.index))
+		w.confirmQuorum(n)
+		isBusy = moves(inboxQueue, n.name) && (w.deliver(n) || latest != nil && w.enter(n, latest)) || isBusy
+		isBusy = moves(outboxQueue, n.name) && latest != nil && w.order(n, latest) || isBusy
+		// Two holders can take a remote node from each other for as long as both hear of a seal before they read its Attach.
+		for len(n.notices) > 0 && moves(noticeQueue, n.name) && (n.read == n.readable() || !moves(inboxQueue, n.name)) {
+			isBusy = w.notify(n, 0)
+		}
+		isBusy = moves(grantQueue, n.name) && (w.useGrants(n) || w.tendPins(n)) || isBusy
+	}
+	return isBusy
+}
+
+// drain empties all queues. A resource that migrates stays under way.
+func (w *world) drain() {
+	const maxPasses = 5000
+	for pass := 0; w.flow(); pass++ {
+		w.require(pass < maxPasses, "the cluster does not come to rest")
 	}
 }
 
 // gather forms a round with the given nodes, and runs it until nothing more happens.
-func (w *world) gather(nodes ...int) *round {
+func (w *world) gather(nodes ...int) {
 	var members set
-	for _, node := range nodes {
-		members |= only(node)
+	for _, i := range nodes {
+		members |= only(i)
 	}
-	r := w.form(members, w.model.quorum != majority || 2*len(nodes) > w.model.nodes)
-	w.require(r != nil, "the model has too many rounds")
-	for _, node := range nodes {
-		w.enter(node, r)
-	}
+	w.require(w.form(members, w.model.quorum != majority || 2*len(nodes) > w.model.nodes) != nil, "the model has too many rounds")
 	w.drain()
-	return r
 }

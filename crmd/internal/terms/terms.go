@@ -1,13 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package terms keeps track of the promises on which watchdog and SBD fencing rest (ADR 47). Those methods get no answer
-// from their target, so they need the target's word that it will reset itself.
-//
-// Only a node announces its own terms. It records on disk whom it is about to tell, and honors those terms until each such
-// node has stored weaker ones or has forgotten them. Every stored copy is therefore safe, however old it is.
-//
-// The package is pure, and not safe for concurrent use.
 package terms
 
 import (
@@ -171,7 +164,8 @@ func (b *Book) sendAfterSave(m Message) {
 	switch {
 	case b.isUnsaved:
 		// Only the latest answer to a node matters, which limits the list while the disk hangs.
-		b.afterSave = append(slices.DeleteFunc(b.afterSave, func(o Message) bool { return o.Kind == m.Kind && slices.Equal(o.To, m.To) }), m)
+		isReplaced := func(o Message) bool { return o.Kind == m.Kind && slices.Equal(o.To, m.To) }
+		b.afterSave = append(slices.DeleteFunc(b.afterSave, isReplaced), m)
 	case b.isSaving:
 		b.afterSaving = append(b.afterSaving, m)
 	default:
