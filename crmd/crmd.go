@@ -119,3 +119,7 @@ const AttrOutdatedCIB = "cib-outdated"
 // AttrStartsRefused is a transient node attribute. It says why the node refuses to start or promote resources although
 // it has quorum.
 const AttrStartsRefused = "starts-refused"
+
+// AttrBlocked is a transient attribute of the DC's node. It names a planned action for which the roll call has had no room for some
+// time, with the cause and a remedy.
+const AttrBlocked = "recovery-blocked"

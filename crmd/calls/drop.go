@@ -15,7 +15,7 @@ func (b *Book) dropCall(t step.Token) {
 	delete(b.removals, t)
 	b.failed = slices.DeleteFunc(b.failed, func(f *failedCall) bool { return f.Token == t })
 	maps.DeleteFunc(b.fences, func(_ string, f fenceCall) bool { return f.token == t })
-	b.reported = slices.DeleteFunc(b.reported, func(r reportedFencing) bool { return r.token == t })
+
 	maps.DeleteFunc(b.clears, func(_ string, o step.Token) bool { return o == t })
 	for id, f := range b.forgets {
 		if f.token == t {
@@ -24,11 +24,4 @@ func (b *Book) dropCall(t step.Token) {
 		}
 	}
 	maps.DeleteFunc(b.asks, func(_ string, a askCall) bool { return a.token == t })
-	for target, list := range b.manuals {
-		if list = slices.DeleteFunc(list, func(o step.Token) bool { return o == t }); len(list) == 0 {
-			delete(b.manuals, target)
-		} else {
-			b.manuals[target] = list
-		}
-	}
 }

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
@@ -34,65 +34,44 @@ func (b *Book) requestFencing(ev step.Fence) error {
 	if ev.Action == "on" && b.DC == (messaging.MemberID{}) {
 		return errAwaitDC
 	}
-	req := wire.FenceRequest{
+	req := fencing.Request{
 		ID: b.Cfg.NewID(), Target: ev.Node, Action: ev.Action, Client: "stonith_admin", Origin: b.Cfg.Name,
-		Timeout: ev.Timeout, Delay: ev.Delay, AdminEpoch: b.Version.AdminEpoch, Epoch: b.Version.Epoch,
+		Timeout: ev.Timeout, Delay: ev.Delay, Version: cib.Version{AdminEpoch: b.Version.AdminEpoch, Epoch: b.Version.Epoch},
 	}
 	if ev.Tag != "" {
 		req.Client += fmt.Sprintf(".%.*s", maxTag, quote.Line(ev.Tag))
 	}
-	call := fenceCall{token: ev.Token, req: req}
-	if n := b.Peers.ByName(ev.Node); n != nil {
-		call.boot, call.controller = b.Record(n).Boot(), n.Member
-		if n.Online() {
-			// Include the target's boot ID only if the target is online. For an absent target, this node and the DC
-			// might remember different boot IDs indefinitely.
-			req.BootID = call.boot
-		}
+	if n := b.Peers.ByName(ev.Node); n != nil && n.Online() {
+		req.BootID, req.Member = n.BootID, n.Member
 	}
-	b.fences[req.ID] = call
+	b.fences[req.ID] = fenceCall{token: ev.Token, req: req}
 	if b.DC != (messaging.MemberID{}) {
 		b.Send(&wire.Message{FenceRequest: &req})
 	}
 	return nil
 }
 
-// DCChanged resends the pending fencing requests to the new DC. Three kinds of request fail instead of being resent. A
-// reboot request fails if the target has rebooted since the request, because the new DC would reboot the target again.
-// A manual confirmation (stonith_admin --confirm) fails because only the administrator knows whether the node is still
-// down. An unfencing request fails because the target might have been fenced since the request.
+// DCChanged repeats the pending fencing requests to the new DC. An unfencing fails instead, because its target may have been fenced
+// since the request.
 func (b *Book) DCChanged() {
-	for _, target := range slices.Sorted(maps.Keys(b.manuals)) {
-		b.Fenced(fencing.Event{Target: target, Action: "off", Device: "manual_ack"}.Lapsed())
-	}
 	for _, id := range slices.Sorted(maps.Keys(b.fences)) {
-		call := b.fences[id]
-		req := call.req
-		var why string
-		switch n := b.Peers.ByName(req.Target); {
-		case req.Action == "on":
-			why = "the DC changed before the request was answered; check the state of " + req.Target +
-				", and repeat the command if necessary"
-		case n != nil && req.Action == "reboot" && b.Record(n).Outlived(call.boot):
-			why = req.Target + " has restarted since the request, but no device confirmed the fencing"
+		switch req := b.fences[id].req; req.Action {
+		case "": // a confirmation, which needs no DC
+		case "on":
+			b.Fenced(req.Failure("the DC changed before the request was answered; check the state of "+req.Target+
+				", and repeat the command if necessary", fencing.Withdrawn, b.Now.Wall))
 		default:
 			b.Send(&wire.Message{FenceRequest: &req})
-			continue
 		}
-		b.Fenced(fencing.Event{
-			ID: id, Target: req.Target, Action: req.Action, State: fencing.StateFailed, Cause: string(fencing.Withdrawn), Why: why,
-		})
 	}
 }
 
-// confirmFenced sends the DC an operator's confirmation that a node is down.
+// confirmFenced handles an administrator's word that a node is down.
 func (b *Book) confirmFenced(ev step.ConfirmFenced) error {
-	if b.DC == (messaging.MemberID{}) {
+	if !b.IsConnected() || b.Root == nil {
 		return errAwaitDC
 	}
-	key := strings.ToLower(ev.Node)
-	b.manuals[key] = append(b.manuals[key], ev.Token)
-	b.Send(&wire.Message{FenceManual: &wire.FenceManual{Target: ev.Node, Client: "stonith_admin", Origin: b.Cfg.Name}})
+	b.fences[b.confirm(ev.Node)] = fenceCall{token: ev.Token}
 	return nil
 }
 
@@ -115,28 +94,26 @@ func (b *Book) Cleared(id string) {
 	}
 }
 
-// Fenced reports a completed fencing operation to the callers that are waiting for it.
+// Fenced reports a completed fencing operation to the caller that is waiting for it.
 func (b *Book) Fenced(e fencing.Event) {
-	var err error
-	if e.State == fencing.StateFailed {
-		err = fencingError(e)
+	if n := b.Peers.ByName(e.Target); n != nil && e.State == fencing.StateSuccess {
+		b.covered[n.ID] = max(b.covered[n.ID], e.Covers)
 	}
-	b.noteLateFencing(e)
-	if f, ok := b.fences[e.ID]; ok {
+	if call, ok := b.fences[e.ID]; ok {
 		delete(b.fences, e.ID)
-		if err == nil {
-			err = b.checkSelfFencing(f.token, e)
+		var err error
+		if e.State == fencing.StateFailed {
+			err = fencingError(e)
 		}
-		if err == nil && e.Action != "on" && !b.CutsOff(e.Device) {
-			b.awaitDeparture(f, e)
-		} else {
-			b.replyFencing(f.token, err)
-		}
+		b.replyFencing(call.token, err)
 	}
-	if e.Manual() {
-		for _, t := range b.manuals[strings.ToLower(e.Target)] {
-			b.reply(t, err)
+}
+
+// CatchUp answers the calls whose results this node has only learned from another node's history.
+func (b *Book) CatchUp() {
+	for _, id := range slices.Sorted(maps.Keys(b.fences)) {
+		if e, hasEnded := b.Fences.Result(id); hasEnded {
+			b.Fenced(e)
 		}
-		delete(b.manuals, strings.ToLower(e.Target))
 	}
 }

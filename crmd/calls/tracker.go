@@ -9,10 +9,10 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
-	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -22,32 +22,22 @@ const maxCalls = 1024
 // A Book tracks the API calls that are waiting for a reply from another node.
 type Book struct {
 	*view.Cluster
-	fences   map[string]fenceCall // keyed by request ID
-	reported []reportedFencing
-	failed   []*failedCall
-	fenced   map[messaging.NodeID]fencedBoot
-	presence map[messaging.NodeID]presence
-	manuals  map[string][]step.Token // keyed by target node
-	clears   map[string]step.Token   // keyed by message ID
-	forgets  map[string]*forgetCall
-	byID     map[string]string // maps the ID of a Forget or Fail message to a key of the map "forgets"
-	asks     map[string]askCall
+	fences map[string]fenceCall // keyed by request ID
+	failed []*failedCall
+	// covered holds the greatest [fencing.Event.Covers] of each node.
+	covered map[messaging.NodeID]uint64
+	confirm func(node string) (id string)
+	clears  map[string]step.Token // keyed by message ID
+	forgets map[string]*forgetCall
+	byID    map[string]string // maps the ID of a Forget or Fail message to a key of the map "forgets"
+	asks    map[string]askCall
 
 	removals map[step.Token]removal
-
-	ring    messaging.RingID   // the last ring that [Book.observeRing] has seen
-	members []messaging.NodeID // the members of that ring
 }
 
 type fenceCall struct {
 	token step.Token
-	req   wire.FenceRequest
-
-	// The next two fields describe the target node at the time of the call.
-	boot       string             // the target's boot ID, or ""
-	controller messaging.MemberID // the target's controller, or zero if none was running
-
-	mayHaveRebooted bool // see [Book.observeRing]
+	req   fencing.Request
 }
 
 type askCall struct {
@@ -61,12 +51,13 @@ type forgetCall struct {
 	failed  error
 }
 
-// New returns a Book with no pending calls.
-func New(c *view.Cluster) *Book {
+// New returns a Book with no pending calls. The function passes on an administrator's word that a node is down, and returns the ID
+// of its entry in the fencing history.
+func New(c *view.Cluster, confirm func(node string) (id string)) *Book {
 	return &Book{
-		Cluster: c, fences: map[string]fenceCall{}, manuals: map[string][]step.Token{}, clears: map[string]step.Token{},
-		forgets: map[string]*forgetCall{}, byID: map[string]string{}, asks: map[string]askCall{},
-		removals: map[step.Token]removal{}, fenced: map[messaging.NodeID]fencedBoot{}, presence: map[messaging.NodeID]presence{},
+		Cluster: c, fences: map[string]fenceCall{}, clears: map[string]step.Token{}, forgets: map[string]*forgetCall{},
+		byID: map[string]string{}, asks: map[string]askCall{}, removals: map[step.Token]removal{},
+		covered: map[messaging.NodeID]uint64{}, confirm: confirm,
 	}
 }
 
@@ -97,19 +88,12 @@ func (b *Book) Call(ev step.Event) bool {
 	default:
 		return false
 	}
-	if len(b.fences)+len(b.failed)+len(b.reported)+len(b.forgets)+len(b.manuals)+len(b.clears)+len(b.asks)+len(b.removals) >= maxCalls {
+	if len(b.fences)+len(b.failed)+len(b.forgets)+len(b.clears)+len(b.asks)+len(b.removals) >= maxCalls {
 		b.reply(t, crmd.ErrBusy)
 	} else if err := begin(); err != nil {
 		b.reply(t, err)
 	}
 	return true
-}
-
-// CheckDepartures replies to the fencing calls that wait for a node to leave the ring or to be fenced, if that has happened
-// or their time has run out. Call it after each event.
-func (b *Book) CheckDepartures() {
-	b.checkReported()
-	b.checkFailedCalls()
 }
 
 // requireNodeName returns the given handler if the node name is set. Otherwise it returns a handler that fails,

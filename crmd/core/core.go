@@ -11,9 +11,11 @@ import (
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/calls"
 	"github.com/quorate/quorate/crmd/dc"
+	"github.com/quorate/quorate/crmd/devices"
 	"github.com/quorate/quorate/crmd/fsa"
-	"github.com/quorate/quorate/crmd/internal/nodes"
+	"github.com/quorate/quorate/crmd/guard"
 	"github.com/quorate/quorate/crmd/local"
+	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
@@ -22,35 +24,31 @@ import (
 
 // A Core is the state machine of one node's controller. It is not safe for concurrent use.
 type Core struct {
-	view  *view.Cluster
-	node  *local.Node
-	dc    *dc.Controller // nil while this node is not the DC
-	calls *calls.Book
+	view    *view.Cluster
+	node    *local.Node
+	guard   *guard.Guard
+	devices *devices.Devices
+	dc      *dc.Controller // nil while this node is not the DC
+	calls   *calls.Book
 
 	joinRequested   bool // JoinGroup has been emitted
 	warnedNoFencing bool // the warning about a two_node cluster without fencing has been logged
 	handingOver     bool // this DC has started an election to hand over its role
-	missedTakeover  bool // absent nodes may have taken over resources since this node last had quorum
-	dcState         wire.DCState
-	trial           rollbackCountdown
-	daemons         *daemons
-	// votedAfter is this controller's uptime at the moment when it sent its latest election vote. The field is updated
-	// when the ring delivers that vote back to this controller.
-	//
-	// The time of this controller's latest vote limits the age of later messages. All nodes receive messages in the
-	// same order. If a message is delivered after the vote, no node can have received the message before the vote was
-	// sent. A message's age cannot be judged by when this controller reads the message, because the message might have
-	// waited in a backlog.
-	votedAfter time.Duration
+
+	completeSince peer.Mark // when every node was first accounted for in this round
+	dcState       wire.DCState
+	trial         rollbackCountdown
+	daemons       *daemons
+	blockNotice   view.Notice
 }
 
 // New returns a controller in the starting state.
 func New(cfg view.Config, now step.Time) *Core {
-	v := view.New(cfg)
-	v.Now, v.Started, v.Boot = now, now.Mono, cfg.NewID()
+	v := view.New(cfg, now)
 	v.Seen.IgnoreResults()
-	v.Nodes.Get(v.UUID()).Identify(nodes.Introduction{Boot: cfg.BootID}, now.Mono)
-	return &Core{view: v, node: local.New(v), calls: calls.New(v), daemons: newDaemons()}
+	g := guard.New(v)
+	d := devices.New(v, g)
+	return &Core{view: v, node: local.New(v, g, d), guard: g, devices: d, calls: calls.New(v, d.Confirm), daemons: newDaemons()}
 }
 
 // Step handles one event, and then does any pending work that no longer has to wait. It returns the actions for the
@@ -62,23 +60,45 @@ func (c *Core) Step(now step.Time, ev step.Event) []step.Action {
 		rejectCall(v, ev)
 		return v.Take()
 	}
+	c.guard.CheckLease()
 	optionsChanged := v.UpdateTimedOptions()
 	c.observeDaemons(ev)
 	c.handle(ev)
+	if optionsChanged && !c.hasEnded() {
+		c.configured()
+	}
 	if !c.hasEnded() {
-		if optionsChanged {
-			c.node.Configured()
-		}
-		c.joinGroupIfReady()
-		c.node.Proceed()
-		c.node.ShowRefusal()
-		c.calls.CheckDepartures()
-		c.noteMissedTakeover()
-		if c.dc != nil {
-			c.proceedAsDC()
-		}
+		c.proceed()
 	}
 	return v.Take()
+}
+
+// proceed does the pending work of all parts.
+func (c *Core) proceed() {
+	c.joinGroupIfReady()
+	c.devices.Proceed()
+	c.node.Proceed()
+	c.guard.Proceed()
+	c.confirmQuorum()
+	c.calls.Proceed()
+	var block string
+	var delay time.Duration
+	if c.dc != nil {
+		c.proceedAsDC()
+		block, delay = c.dc.Block()
+	}
+	if c.view.Show(&c.blockNotice, crmd.AttrBlocked, block, delay) {
+		c.view.Log(step.Error, "a recovery is blocked: "+block)
+	}
+	c.node.ContinueDeparture()
+}
+
+// configured handles a possible change of the configuration.
+func (c *Core) configured() {
+	c.view.ForgetConfiguration()
+	c.node.Configured()
+	c.devices.Configured()
+	c.guard.Configured()
 }
 
 func (c *Core) hasEnded() bool { return c.view.State == fsa.Terminate || c.view.State == fsa.Halt }
@@ -110,3 +130,7 @@ func (c *Core) Document() *etree.Element { return c.view.Root }
 
 // View returns the latest quorum view.
 func (c *Core) View() messaging.QuorumView { return c.view.Quorum }
+
+// Creditors returns the absent nodes that rely on this node to reset itself. While there are any, stopping the controller with
+// resources left running resets the machine.
+func (c *Core) Creditors() []string { return c.guard.Creditors() }

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/crmd"
-	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/internal/outage"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
@@ -40,21 +39,18 @@ const (
 	avoidDCFor = 2 * time.Minute
 	// handoverInterval is the least time between two attempts to hand over the DC role.
 	handoverInterval = 10 * time.Second
-	// dropOutAfter is the delay between two steps: the controller asks the DC to fence this node, and then the
-	// controller exits. The delay gives the request time to reach the DC.
-	dropOutAfter = 2 * time.Second
 )
 
 // daemons tracks the outages of the local daemons.
 type daemons struct {
-	outages    map[step.Daemon]*outage.Tracker
-	ticking    bool          // the timer for the next check (timerDaemons) is running
-	checkedAt  time.Duration // when the daemons were last checked
-	reported   string        // the daemons that were last logged as unusable
-	unfitUntil time.Duration // the end of the period in which this node avoids the DC role
-	handOverAt time.Duration // when this node may next try to hand over the DC role
-	dropOutAt  time.Duration // when to exit after requesting this node's fencing; 0 if not requested
-	runFailed  time.Duration // when the latest scheduler run failed, or 0 if it succeeded
+	outages      map[step.Daemon]*outage.Tracker
+	ticking      bool          // the timer for the next check (timerDaemons) is running
+	checkedAt    time.Duration // when the daemons were last checked
+	reported     string        // the daemons that were last logged as unusable
+	unfitUntil   time.Duration // the end of the period in which this node avoids the DC role
+	handOverAt   time.Duration // when this node may next try to hand over the DC role
+	needsFencing bool          // this node holds resources that it cannot manage
+	runFailed    time.Duration // when the latest scheduler run failed, or 0 if it succeeded
 	// peers holds the outages that the other nodes have reported in messages. The status section cannot be used as
 	// the source, because it is not updated while CIB daemons are down.
 	peers map[messaging.NodeID]peerOutage
@@ -127,7 +123,7 @@ func (c *Core) observeDaemons(ev step.Event) {
 		of[step.TransitionDaemon].Failed(now)
 	case step.Message:
 		if ev.Msg.Outage != nil {
-			c.notePeerOutage(ev.From, ev.Msg.Outage.Daemons)
+			c.notePeerOutage(ev.From, ev.Msg.Outage)
 		}
 		if ev.Msg.JoinConfirm == nil || ev.From != c.view.Member || c.daemonsInStatus() == "" {
 			return
@@ -141,13 +137,18 @@ func (c *Core) observeDaemons(ev step.Event) {
 }
 
 // notePeerOutage records which daemons another member has reported as unusable.
-func (c *Core) notePeerOutage(from messaging.MemberID, daemons string) {
+func (c *Core) notePeerOutage(from messaging.MemberID, o *wire.Outage) {
+	daemons := o.Daemons
 	c.daemons.peers[from.Node] = peerOutage{daemons, c.view.Now.Mono}
 	n := c.view.Peers.ByMember(from)
 	if n == nil {
 		return
 	}
-	c.view.Record(n).VitalOutage = hasVitalOutage(daemons)
+	n.VitalOutage = hasVitalOutage(daemons)
+	if n.IsHelpless != o.NeedsFencing && c.dc != nil {
+		defer c.dc.HelplessChanged(n)
+	}
+	n.IsHelpless = o.NeedsFencing
 	if hasVitalOutage(daemons) {
 		c.calls.NodeUnusable(n, daemons)
 	}
@@ -189,10 +190,7 @@ func (c *Core) checkDaemons() {
 	v, d := c.view, c.daemons
 	d.ticking = false
 	names := d.unusableNames(v.Now.Mono, reportAfter, step.Daemons()...)
-	c.reportDaemons(names)
-	if !c.hasCIBOutage() {
-		c.node.ForgetManagement()
-	}
+
 	if names != "" {
 		d.unfitUntil = v.Now.Mono + avoidDCFor
 		if v.Now.Mono >= d.handOverAt && c.anyPeer(func(unusable string) bool { return unusable == "" }) {
@@ -201,6 +199,7 @@ func (c *Core) checkDaemons() {
 		c.handOver()
 	}
 	c.escalateLongOutages()
+	c.reportDaemons(names)
 	d.checkedAt = v.Now.Mono
 	c.setDaemonTimer()
 }
@@ -214,7 +213,7 @@ func (c *Core) checkDaemons() {
 func (c *Core) escalateLongOutages() {
 	now, d := c.view.Now.Mono, c.daemons
 	if d.unusableNames(now, withdrawAfter, step.CIBDaemon, step.ExecutorDaemon) == "" {
-		d.dropOutAt = 0
+		d.needsFencing = false
 		c.node.EndWithdrawal()
 	}
 	switch vital := d.failingNames(now, step.CIBDaemon, step.ExecutorDaemon); {
@@ -222,8 +221,9 @@ func (c *Core) escalateLongOutages() {
 		// The second argument tells Withdraw whether this node can still stop its resources. The argument is false only
 		// if the executor itself has been failing for withdrawAfter. During a shorter outage of the executor, the stop
 		// operations wait for the executor to return.
-		if c.node.Withdraw(vital, d.failingNames(now, step.ExecutorDaemon) == "") {
-			c.requestOwnFencing(vital)
+		wasKnown := d.needsFencing
+		if d.needsFencing = c.node.Withdraw(vital, d.failingNames(now, step.ExecutorDaemon) == ""); d.needsFencing && !wasKnown {
+			c.view.Log(step.Error, "cannot manage resources; asking for this node to be fenced", "node", c.view.Cfg.Name, "daemons", vital)
 		}
 	case c.dc != nil && d.unusableNames(now, withdrawAfter, step.SchedulerDaemon, step.TransitionDaemon) != "",
 		c.dc != nil && vital != "":
@@ -231,33 +231,9 @@ func (c *Core) escalateLongOutages() {
 		// will schedule the stop actions for its resources. The node must therefore stop its resources by itself.
 		c.node.ShutDownWithoutDC()
 	}
-	// A shutdown cannot finish without the executor, so abandon any shutdown that is in progress. This is
-	// unnecessary if the node has asked to be fenced, because the controller is then about to exit anyway.
-	if d.dropOutAt == 0 && d.failingNames(now, step.ExecutorDaemon) != "" {
+	// A shutdown cannot finish without the executor.
+	if d.failingNames(now, step.ExecutorDaemon) != "" {
 		c.node.GiveUpShutdown()
-	}
-}
-
-// requestOwnFencing asks the DC to fence this node because a local daemon is unusable. A little later, it also
-// makes the controller exit, in case the DC cannot fence the node.
-//
-// Exiting alone would not reliably get the node fenced. If the failing daemon works between its crashes, the restarted
-// controller can rejoin the cluster before the DC considers the node lost.
-func (c *Core) requestOwnFencing(names string) {
-	v, d := c.view, c.daemons
-	switch {
-	case d.dropOutAt == 0:
-		d.dropOutAt = v.Now.Mono + dropOutAfter
-		action := "off"
-		if v.Options.Text("stonith-action") == "reboot" {
-			action = "reboot"
-		}
-		v.Log(step.Error, "cannot manage resources; asking for this node to be fenced", "node", v.Cfg.Name, "daemons", names)
-		v.Send(&wire.Message{FenceRequest: &wire.FenceRequest{
-			ID: v.Cfg.NewID(), Target: v.Cfg.Name, Action: action, Client: fencing.Controller, Origin: v.Cfg.Name,
-		}})
-	case v.Now.Mono >= d.dropOutAt:
-		c.node.DropOut(names)
 	}
 }
 
@@ -277,16 +253,8 @@ func (c *Core) reportDaemons(names string) {
 	if !due || v.Member == (messaging.MemberID{}) {
 		return
 	}
-	report := &wire.Outage{Daemons: names}
-	if c.hasCIBOutage() {
-		report.Held = c.node.HeldResources()
-	}
-	v.Send(&wire.Message{Outage: report})
+	v.Send(&wire.Message{Outage: &wire.Outage{Daemons: names, NeedsFencing: d.needsFencing}})
 }
-
-// hasCIBOutage reports whether the local CIB daemon is down, hung or crashing. If so, this controller's copy of
-// the CIB might be outdated.
-func (c *Core) hasCIBOutage() bool { return c.daemons.outages[step.CIBDaemon].Ongoing(c.view.Now.Mono) }
 
 // canBeReplaced reports whether other nodes could take over if this one withdrew.
 func (c *Core) canBeReplaced() bool {

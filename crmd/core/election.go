@@ -4,9 +4,7 @@
 package core
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd"
@@ -19,15 +17,6 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
 )
-
-func roundName(cc *messaging.ConfigChange) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s", cc.Ring)
-	for _, m := range cc.Members {
-		fmt.Fprintf(&b, "/%d.%d", m.Node, m.Client)
-	}
-	return b.String()
-}
 
 func (c *Core) beginRound(round string) {
 	v := c.view
@@ -67,14 +56,12 @@ func (c *Core) ownVote() *wire.Vote {
 	v := c.view
 	vote := &wire.Vote{
 		Round: v.Election.Round(), Name: v.Cfg.Name, FeatureSet: history.FeatureSet, Uptime: v.Now.Mono - v.Started,
-		DC: c.dc != nil, Boot: v.Boot, BootID: v.Cfg.BootID, Fencing: c.ownRuns(), OpenRuns: c.openRuns(),
+		DC: c.dc != nil, Boot: v.Boot, BootID: v.Cfg.BootID,
 	}
 	if self := v.Peers.Find(v.Cfg.Self); self != nil && self.Name != "" {
 		vote.Name = self.Name // A reload of corosync.conf may have renamed this node.
 	}
-	if v.Cfg.BootAge > 0 {
-		vote.BootAge = v.Cfg.BootAge + vote.Uptime
-	}
+
 	// The controller with the longest uptime wins the election. A node that wants to avoid the DC role therefore
 	// reports an uptime of zero or less.
 	switch why := c.unfitReason(); why {
@@ -91,11 +78,7 @@ func (c *Core) ownVote() *wire.Vote {
 
 func (c *Core) onVote(from messaging.MemberID, n *peer.Node, vote *wire.Vote) {
 	c.learnName(n, vote)
-	if from == c.view.Member {
-		c.votedAfter = max(c.votedAfter, vote.Uptime)
-	}
-	c.recordReportedRuns(n, vote.Fencing)
-	c.learnOpenRuns(vote.OpenRuns)
+
 	c.view.Election.Add(from, vote.Round, election.Vote{
 		Name: vote.Name, FeatureSet: vote.FeatureSet, Uptime: vote.Uptime, DC: vote.DC,
 	})
@@ -146,7 +129,7 @@ func (c *Core) applyElectionResult(winner messaging.MemberID) {
 	c.setDC(winner, "elected")
 	switch {
 	case winner == v.Member && wasDC:
-		c.dc.ReconcileFencing()
+
 		c.dc.OfferNewcomers()
 	case winner == v.Member:
 		c.becomeDC()
@@ -176,14 +159,12 @@ const reasonLeaving = "it is leaving the cluster"
 func (c *Core) unfitReason() string {
 	v := c.view
 	switch {
-	case c.node.Fenced():
+	case v.IsFenced:
 		return "it was fenced"
 	case c.node.Leaving():
 		return reasonLeaving
 	case c.dc != nil && c.daemons.reported == "" && c.dc.IsFencing():
-		// While a fencing is in progress, the DC keeps its role unless one of its daemons is unusable. Otherwise,
-		// the role could go to a node that has only just joined. That new DC would not know of the fencing, and
-		// would fence the target a second time.
+		// The target of a fencing could otherwise get the role, and the plan that asked for the fencing would be lost.
 		return ""
 	case c.shouldLeaveEarly():
 		return "its shutdown is waiting for actions on other nodes"
@@ -250,14 +231,10 @@ func (c *Core) proceedAsDC() {
 // becomeDC starts the DC role on this node.
 func (c *Core) becomeDC() {
 	v := c.view
-	for _, n := range v.Peers.All() {
-		v.Record(n).GrantGrace(v.Now.Mono)
-		v.Record(n).SetAnnounced(false)
-	}
+
 	v.Seen.FollowResults(v.Root)
 	c.daemons.runFailed = 0
 	c.dc = dc.New(v)
-	c.reviewReports()
 }
 
 // setDC records which member is the DC. If this node has just lost the DC role, setDC also ends this node's work
@@ -270,7 +247,7 @@ func (c *Core) setDC(member messaging.MemberID, cause string) {
 			name = n.Name
 		}
 		v.Log(step.Info, "dc changed", "dc", name, "cause", cause)
-		c.noteMissedOrders()
+
 	}
 	v.DC = member
 	if c.dc != nil && (member != v.Member || member == (messaging.MemberID{})) {

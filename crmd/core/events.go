@@ -4,8 +4,6 @@
 package core
 
 import (
-	"cmp"
-
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 )
@@ -17,34 +15,30 @@ func (c *Core) handle(ev step.Event) {
 		c.onGroupJoined(ev.Self)
 	case step.GroupLost:
 		c.onGroupLost()
-		c.node.AwaitWatchdogs()
 	case step.ConfigChange:
 		c.onConfigChange(ev.Change)
-		c.node.PrepareEvidence()
-		c.node.AwaitWatchdogs()
+		c.devices.PrepareEvidence()
 	case step.Quorum:
 		c.onQuorum(ev.View)
-		c.node.PrepareEvidence()
-		c.node.AwaitWatchdogs()
-		c.node.SyncRecords()
+		c.devices.PrepareEvidence()
 	case step.RingTimeouts:
 		c.view.Timeouts = ev
-		c.node.PrepareEvidence()
+		c.devices.PrepareEvidence()
 	case step.NodeList:
-		c.node.SetNodeList(ev)
+		c.devices.SetNodeList(ev)
 	case step.Message:
-		c.onMessage(ev.From, ev.Msg)
+		c.onMessage(ev)
 	case step.CIBSnapshot:
 		c.onCIBSnapshot(ev)
 	case step.CIBChanged:
 		c.onCIBChanged(ev)
 	case step.CIBLost:
 		c.view.Stale = true
-		c.node.ForgetSharedQuorumPolicy()
 	case step.WriteDone:
 		if c.dc != nil {
 			c.dc.WriteDone(ev.Token, ev.Version, ev.Err)
 		}
+		c.view.WriteDone(ev)
 		c.node.WriteDone(ev.Token, ev.Version, ev.Err)
 		c.calls.WriteDone(ev.Token, ev.Err)
 	case step.TimerFired:
@@ -80,27 +74,31 @@ func (c *Core) dispatchToNode(ev step.Event) bool {
 		c.node.GotMetadata(ev.Agent, ev.Text, ev.Err)
 	case step.FenceDescribed:
 		c.fenceDescribed(ev)
-		c.node.PrepareEvidence()
 	case step.Silences:
-		c.node.OnSilences(ev)
+		c.devices.OnSilences(ev)
 	case step.EvidenceAnswer:
-		c.node.OnEvidenceAnswer(ev)
+		c.devices.OnEvidenceAnswer(ev)
 	case step.FenceChecked:
-		c.node.FenceChecked(cmp.Or(c.node.CheckedInVain(), ev.Err))
+		c.devices.FenceChecked(ev.Err)
 	case step.AccessChecked:
-		c.node.AccessChecked(ev)
+		c.devices.AccessChecked(ev)
 	case step.Vouched:
-		if c.node.Vouched(ev) && c.dc != nil {
+		if c.guard.Vouched(ev) && c.dc != nil {
 			c.dc.SyncWatchdog()
 		}
-		c.node.SyncRecords()
 	case step.Fed:
-		c.node.Fed(ev)
-		c.node.SyncRecords()
+		c.guard.Fed(ev)
 	case step.FenceTargetRejected:
-		c.node.FenceTargetRejected(ev)
+		c.devices.FenceTargetRejected(ev)
 	case step.FenceRan:
-		c.node.FenceRan(ev.ID, ev.Op, cmp.Or(ev.Err, c.node.SentInVain(ev.ID)))
+		c.devices.FenceRan(ev)
+	case step.Holds:
+		c.node.OnHolds(ev.Update)
+	case step.TermsSaved:
+		if ev.Err != nil {
+			c.view.Log(step.Debug, "cannot store the terms of watchdog and SBD fencing", "error", ev.Err.Error())
+		}
+		c.view.Terms.OnSaved(ev.Err == nil)
 	default:
 		return false
 	}
@@ -113,6 +111,8 @@ func machineOf(ev step.Event) step.Machine {
 	case step.LRMSnapshot:
 		return ev.On
 	case step.LRMResult:
+		return ev.On
+	case step.Holds:
 		return ev.On
 	case step.GotMetadata:
 		return ev.On
@@ -142,20 +142,17 @@ func (c *Core) onCIBSnapshot(ev step.CIBSnapshot) {
 	v := c.view
 	former, first, wasDown := v.Root, v.Root == nil, v.Stale
 	v.Root, v.Version, v.Stale = ev.Root, ev.Version, false
-	v.NoteArrivals()
 	v.ReadOptions()
 	c.learnAbsentNodes()
 	c.warnIfNoFencing()
 	c.requestAgentMetadata()
-	c.announceFenceConfig()
-	c.node.Configured()
+	c.configured()
 	c.node.NoteTickets()
 	if first {
 		c.node.CancelStartsWithoutTicket()
 	}
 	c.updateRollbackTimer(false)
 	configured, diffs := v.Seen.Replace(ev.Root)
-	c.reconcile(true)
 	if !first && wasDown {
 		c.node.RestoreOwnAttrs(former)
 	}
@@ -171,23 +168,18 @@ func (c *Core) onCIBSnapshot(ev step.CIBSnapshot) {
 func (c *Core) onCIBChanged(ev step.CIBChanged) {
 	v := c.view
 	v.Root, v.Version = ev.Root, ev.Version
-	v.NoteArrivals()
 	scope := view.ScopeOf(ev.Patch)
 	diffs := v.Seen.Update(ev.Root, scope)
 	if !scope.Routine {
-		c.reconcile(false)
-		c.node.DetachFencedRemotes()
+		c.node.NoteStatusChange()
 		c.node.NoteTickets()
 	}
-	c.noteIdleNodes()
-	c.confirmIdleTargets()
 	if scope.Config {
 		v.ReadOptions()
 		c.learnAbsentNodes()
 		c.warnIfNoFencing()
 		c.requestAgentMetadata()
-		c.announceFenceConfig()
-		c.node.Configured()
+		c.configured()
 		c.updateRollbackTimer(true)
 	}
 	if c.dc != nil {
@@ -202,18 +194,16 @@ func (c *Core) onTimer(name string) {
 		c.onElectionTimeout()
 	case timerDaemons:
 		c.checkDaemons()
-	case timerGrace:
-		c.onGraceExpired()
-	case timerCrashLoop:
-		c.checkCrashLoops()
+
 	case timerTrial:
 		c.onRollbackTimer()
 	case timerDescribe:
 		c.view.FenceAgents.Retry()
 		c.requestAgentMetadata()
-	case timerReports:
-		c.reviewReports()
+
 	default:
+		c.guard.Timer(name)
+		c.devices.Timer(name)
 		c.node.Timer(name)
 		if c.dc != nil {
 			c.dc.Timer(name)

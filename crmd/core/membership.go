@@ -6,29 +6,25 @@ package core
 import (
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/alerts"
 	"github.com/quorate/quorate/crmd/fsa"
-	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/messaging"
 )
 
 // The names of this package's timers.
 const (
-	timerElection  = "election"
-	timerGrace     = "grace"
-	timerReports   = "fencing reports"
-	timerCrashLoop = "crash loop"
+	timerElection = "election"
 )
 
 func (c *Core) onGroupJoined(self messaging.MemberID) {
 	c.view.Member = self
 	c.view.Input(fsa.InPending, "joined the group")
-	c.view.SendHeldAnswers()
+
 	c.node.GroupJoined()
 }
 
@@ -44,10 +40,13 @@ func (c *Core) onGroupLost() {
 	c.joinRequested = false
 	for _, n := range v.Peers.All() {
 		n.Member = messaging.MemberID{}
-		v.Record(n).Apply(nodes.GroupLost, v.Now.Mono)
 	}
-	c.distrustRecords()
-	c.node.DoubtAccess()
+	v.Round, v.Rounds = "", v.Rounds+1
+	v.Roll.Disconnect()
+	v.Terms.Enter("", nil)
+	v.Fences.ForgetJobs()
+	c.guard.GroupLost()
+	c.devices.DoubtAccess()
 	v.Election.Begin("", nil)
 	c.setDC(messaging.MemberID{}, why)
 	v.Input(fsa.InError, why)
@@ -59,29 +58,10 @@ func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 	v := c.view
 	if v.Ring != cc.Ring {
 		v.RingSince = v.Now.Mono
-		switch {
-		case v.Quorum.Quorate && !c.keptQuorum(cc.Left):
-			c.noteMissedQuorum()
-			if len(cc.Joined) > 0 {
-				v.RejoinedRing = cc.Ring.Seq
-			}
-			// This handles departed controllers. The method onQuorum handles departed nodes that had no controller.
-			if len(cc.Left) > 0 {
-				c.node.NoteMissedOrders()
-			}
-		case len(cc.Joined) > 0 && (!v.Quorum.Quorate || v.MayHaveRivals()):
-			// The new members might have had quorum while they were separated from this node. Record that
-			// possibility now, without waiting for the quorum view of the merged ring. The result of a fence
-			// device can arrive before that view.
-			v.RejoinedRing = cc.Ring.Seq
-			v.Fences.NoteMissedQuorum()
-			c.node.DoubtAccess()
-		}
 	}
-	c.node.NoteReturningMembers(cc)
-	v.Ring, v.Members = cc.Ring, slices.Clone(cc.Members)
 	v.Speakers.Members(cc.Members)
-	v.FenceConfig.KeepOnly(cc.Members)
+	c.enterRound(cc)
+	v.Ring, v.Members = cc.Ring, slices.Clone(cc.Members)
 	for _, l := range cc.Left {
 		c.onMemberLeft(l)
 	}
@@ -93,21 +73,18 @@ func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 			c.onMemberLeft(messaging.MemberChange{Member: n.Member, Reason: messaging.ReasonProcDown})
 		}
 		if n.Member.Client <= m.Client {
-			n.Member = m
-			c.setController(n)
+			n.Arrive(v.Now.Mono, m)
 		}
 	}
 	if len(cc.Joined) > 0 {
-		// Mark all earlier fence device results as outdated. A fencing target might have been alive in the partition
-		// from which the new members come.
-		v.Fences.Outdate("")
-		c.beginRound(roundName(cc))
+		c.beginRound(v.Round)
 	} else {
 		c.shrinkRound()
 	}
-	c.reviewReports()
+	c.guard.GroupChanged()
+	c.node.GroupChanged()
 	if c.dc != nil {
-		c.dc.SyncNodeStates()
+		c.dc.OnRound()
 	}
 }
 
@@ -118,85 +95,19 @@ func (c *Core) onMemberLeft(l messaging.MemberChange) {
 	if n.Member != l.Member {
 		return
 	}
-	n.Member = messaging.MemberID{}
+	wasLooping := v.IsCrashLooping(n)
+	n.Depart(v.Now.Mono, l.Reason, v.Cfg.Grace)
+	if v.IsCrashLooping(n) && !wasLooping {
+		v.Log(step.Error, "treating a node as lost because its controller keeps dying", "node", n.Name)
+	}
 	c.calls.NodeGone(n)
-	if l.Reason == messaging.ReasonLeave && c.isStillLost(n) {
-		l.Reason = messaging.ReasonProcDown
-	}
-	in := nodes.ControllerDied
-	switch l.Reason {
-	case messaging.ReasonLeave:
-		in = nodes.ControllerExited
-	case messaging.ReasonNodeDown:
-		in = nodes.ControllerUnreachable
-	}
-	r := v.Record(n)
-	wasUnconfirmed, wasLooping := r.Is(nodes.Unconfirmed), r.Is(nodes.CrashLooping)
-	r.Depart(in, v.Now.Mono)
-	if r.Is(nodes.Restarting) {
-		// The controller might still be running, and might only have lost its messaging daemon. In that case the
-		// controller will return, and the fence agents that it started might still be running.
-		v.Fences.Interrupted(n.Name, v.Now.Mono+v.Cfg.Grace)
-	} else {
-		v.Fences.Lost(n.Name)
-	}
-	c.noteIdleNodes()
-	if r.Is(nodes.Detached, nodes.Stopped) {
-		v.Fences.NoteShutdown(n.Name)
-	}
-	c.setGraceTimer()
 	if l.Member == v.DC {
 		c.setDC(messaging.MemberID{}, "DC "+n.Name+" left")
 		v.Input(fsa.InElection, "the DC left")
 	}
-	if !wasLooping {
-		c.checkCrashLoop(n)
-	}
 	if c.dc != nil {
 		c.dc.MemberLeft(l.Member, n, l.Reason)
 	}
-	if c.confirmLateFencing(n) || wasUnconfirmed {
-		c.notifyIfDown(n)
-	}
-}
-
-// isStillLost reports whether a node must still be treated as lost although it has returned.
-// This is the case if the node had active resources when it was lost, and has not completed
-// its join yet.
-//
-// Resources might be left from an earlier boot of a lost node. A clean exit of the node's new controller does not prove
-// that those resources have stopped, so the caller treats the exit like a crash. The node then stays lost, as if it had
-// never returned.
-func (c *Core) isStillLost(n *peer.Node) bool {
-	v := c.view
-	r := v.Record(n)
-	return r.Is(nodes.Member) && r.Away() && v.Runs(n.UUID()) && document.Get(v.NodeState(n.UUID()), "expected") == "member"
-}
-
-// setGraceTimer sets the timer for the grace period that ends first.
-func (c *Core) setGraceTimer() {
-	v := c.view
-	var next time.Duration
-	for _, r := range v.Nodes.All() {
-		if left := r.GraceLeft(v.Now.Mono, v.Cfg.Grace); left > 0 && (next == 0 || left < next) {
-			next = left
-		}
-	}
-	if next > 0 {
-		v.Emit(step.SetTimer{Name: timerGrace, At: v.Now.Mono + next})
-	}
-}
-
-// onGraceExpired handles the end of a grace period. If a node's controller has not restarted by then, this node stops
-// waiting for that controller.
-func (c *Core) onGraceExpired() {
-	v := c.view
-	for _, n := range v.Peers.All() {
-		if v.Record(n).GraceExpired(v.Now.Mono, v.Cfg.Grace) && c.dc != nil {
-			c.dc.ControllerLost(n)
-		}
-	}
-	c.setGraceTimer()
 }
 
 // remainingQuorum returns the nodes that have stayed in this node's ring ever since the ring last had quorum. The
@@ -218,31 +129,8 @@ func remainingQuorum(last []messaging.NodeID, q messaging.QuorumView) []messagin
 func (c *Core) leftThroughFencing(left []*peer.Node) bool {
 	v := c.view
 	return len(left) > 0 && !slices.ContainsFunc(left, func(n *peer.Node) bool {
-		return !v.Fences.TakesDown(n.Name) && !v.Record(n).Is(nodes.Unconfirmed, nodes.Fenced)
+		return !v.Fences.TakesDown(n.Name) && (n.HasExited || !v.Roll.IsDown(view.Machine(n)))
 	})
-}
-
-// reenteredNodes returns the nodes that are members in two successive quorum views, but were absent in between.
-func reenteredNodes(before, after messaging.QuorumView) []messaging.NodeID {
-	var ids []messaging.NodeID
-	for _, n := range after.Nodes {
-		if n.Member && slices.ContainsFunc(before.Nodes, func(was messaging.Node) bool {
-			return was.ID == n.ID && was.Member && was.JoinedRing != n.JoinedRing
-		}) {
-			ids = append(ids, n.ID)
-		}
-	}
-	return ids
-}
-
-// noteUnusedNodes records on which members no controller has run since they booted. That can confirm a fencing.
-func (c *Core) noteUnusedNodes(q messaging.QuorumView) {
-	for _, n := range q.Nodes {
-		c.view.Record(c.view.Peers.Get(n.ID)).SetUnused(n.Unused)
-	}
-	if slices.ContainsFunc(q.Nodes, func(n messaging.Node) bool { return n.Unused }) {
-		c.reviewReports()
-	}
 }
 
 // onQuorum handles a new quorum view.
@@ -254,8 +142,7 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 		v.HaveQuorum = false
 		return
 	}
-	had, known, isNewRing := v.Quorum.Quorate, v.HaveQuorum, v.Quorum.Ring != q.Ring
-	reentered := reenteredNodes(v.Quorum, q)
+	before, had, known, listed := v.Quorum, v.Quorum.Quorate, v.HaveQuorum, v.Peers.All()
 	left, entered := c.setRingView(q)
 	v.Quorum, v.HaveQuorum = q, true
 	v.WasQuorate = v.WasQuorate || q.Quorate
@@ -264,10 +151,10 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 		c.node.GroupJoined()
 	}
 	if known && !had && q.Quorate && len(entered) > 0 {
-		v.QuorumByMerge = nodes.MarkAt(v.Now.Mono)
+		v.QuorumByMerge = peer.MarkAt(v.Now.Mono)
 	}
 	if !v.MissesNode() {
-		v.QuorumByMerge = nodes.Mark{}
+		v.QuorumByMerge = peer.Mark{}
 	}
 	if had && !q.Quorate {
 		v.WasQuorate = !c.leftThroughFencing(left)
@@ -280,36 +167,26 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 	for _, n := range left {
 		v.Log(step.Warn, "node left the ring", "node", n.Name, "id", n.ID)
 		v.Tell(alerts.NodeEvent(n.Name, uint32(n.ID), "lost"))
-		wasUnconfirmed := v.Record(n).Is(nodes.Unconfirmed)
-		v.Record(n).Depart(nodes.RingLeft, v.Now.Mono)
-		v.Fences.Lost(n.Name)
+		n.LeaveRing(v.Now.Mono, q.Ring.Seq)
 		v.Fences.ResetFailures(n.Name)
 		if c.dc != nil {
 			c.dc.NodeGone(n, messaging.ReasonNodeDown)
 		}
-		if c.confirmLateFencing(n) || wasUnconfirmed {
-			c.notifyIfDown(n)
-			c.reviewReports()
+	}
+	for _, n := range v.Peers.All() {
+		if known && n.Configured && !slices.Contains(listed, n) {
+			v.Roll.Introduce(view.Machine(n))
+		}
+		if !had && q.Quorate && !n.Ring {
+			n.Isolated = peer.MarkAt(v.Now.Mono) // The node may have had quorum until now.
 		}
 	}
-	switch {
-	case !q.Quorate:
-		c.distrustRecords()
-	case !had, isNewRing && !c.keptQuorum(nil):
-		c.noteMissedQuorum()
-		if !had || c.hasOldMemberWithoutController(entered) {
-			c.node.NoteMissedOrders()
-		}
-	}
+	c.restartIfInterrupted(before)
 	for _, n := range entered {
 		v.Log(step.Info, "node entered the ring", "node", n.Name, "id", n.ID)
 		v.Tell(alerts.NodeEvent(n.Name, uint32(n.ID), "member"))
-		v.Record(n).Apply(nodes.RingEntered, v.Now.Mono)
+		n.EnterRing(v.Now.Mono)
 	}
-	for _, id := range reentered {
-		v.Record(v.Peers.Get(id)).Apply(nodes.RingReentered, v.Now.Mono)
-	}
-	c.noteUnusedNodes(q)
 	if c.dc != nil {
 		c.dc.SyncQuorum()
 		c.dc.SyncNodeStates()

@@ -4,8 +4,9 @@
 package core
 
 import (
-	"github.com/quorate/quorate/crmd/fencing"
-	"github.com/quorate/quorate/crmd/internal/nodes"
+	"strings"
+
+	"github.com/quorate/quorate/crmd/internal/roll"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
@@ -13,12 +14,13 @@ import (
 )
 
 // onMessage dispatches a message from the group.
-func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
+func (c *Core) onMessage(ev step.Message) {
+	from, m := ev.From, ev.Msg
 	n := c.view.Peers.ByMember(from)
 	if n == nil {
 		return // The sender has already left the group.
 	}
-	c.noteSignOfLife(n)
+
 	c.recordSenderInfo(from, n, m)
 	if c.view.Speakers.IsIncompatible(from) && !m.IsHandshake() {
 		return
@@ -34,14 +36,23 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 		if from == c.view.DC {
 			c.onDCState(*m.DCState)
 		}
-	case m.FenceEvent != nil:
-		// Only the current DC is allowed to begin a fencing operation, because a former DC would never finish the
-		// operation.
-		if from == c.view.DC || m.FenceEvent.State != fencing.StatePending {
-			c.onFenceEvent(from, fencing.Event(*m.FenceEvent))
+	case m.Roll != nil:
+		// Other members may miss a transitional message. A departure is true whoever hears it.
+		if !ev.Transitional || m.Roll.Kind == roll.Leave {
+			c.onRoll(n, m.Roll)
 		}
-	case m.FenceConfig != nil:
-		c.onFenceConfig(from, m.FenceConfig)
+	case m.Invoke != nil:
+		c.node.OnInvoke(n, m.Invoke, ev.Transitional)
+	case m.Terms != nil:
+		c.view.Terms.Deliver(strings.ToLower(n.Name), *m.Terms)
+	case m.FenceJob != nil:
+		c.devices.OnOrder(from, *m.FenceJob)
+	case m.FenceRecall != nil:
+		c.devices.OnRecall(from, m.FenceRecall)
+	case m.FenceStatus != nil:
+		c.onFenceStatus(from, *m.FenceStatus)
+	case m.FenceEvent != nil:
+		c.onFenceEvent(*m.FenceEvent)
 	case m.FenceHistory != nil:
 		c.onFenceHistory(from, m.FenceHistory)
 	case m.FenceForget != nil:
@@ -51,57 +62,49 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 		if c.dc != nil {
 			c.dc.FenceHistoryCleared()
 		}
-	case m.FenceManual != nil:
-		c.view.Log(step.Warn, "an administrator has confirmed that a node is down",
-			"target", m.FenceManual.Target, "client", m.FenceManual.Client)
-		c.view.Fences.NoteConfirmation(m.FenceManual.Target)
-		if c.dc != nil {
-			c.dc.OnFenceManual(m.FenceManual)
-		}
+
 	case m.RemoveNode != nil:
 		c.onRemoveNode(m.RemoveNode)
 		c.calls.RemovalDelivered(m.RemoveNode.Name)
 	case m.Ask != nil && m.Ask.To == 0:
 		if from == c.view.Member {
-			c.node.OnEcho(m.Ask)
-			c.node.SyncRecords()
+			c.guard.OnEcho(m.Ask)
 		}
 	case m.Ask != nil:
 		c.onAsk(m.Ask)
 	case m.Answer != nil:
 		c.calls.OnAnswer(m.Answer)
-		c.node.OnAnswer(from, m.Answer)
-		c.node.OnRetractionSeen(from, m.Answer)
+		c.devices.OnAnswer(from, m.Answer)
 	case m.Forgotten != nil:
 		c.calls.OnForgotten(m.Forgotten)
-		if c.dc != nil {
-			c.dc.OnForgotten(m.Forgotten)
-		}
+
 	default:
-		c.recordDeviceRun(from, n, m)
+
 		c.messageToNode(from, m)
 		if c.dc != nil {
 			c.messageToDC(from, n, m)
 		}
 		if m.JoinConfirm != nil {
-			r := c.view.Record(n)
-			r.Joined(c.view.Now.Mono)
-			r.Apply(nodes.JoinConfirmed, c.view.Now.Mono)
-			r.AwaitsUnfencing = r.AwaitsUnfencing || m.JoinConfirm.CutOff
-			c.noteEvacuationProgress(n, m.JoinConfirm)
+			if n.IsAway {
+				c.view.Fences.ResetFailures(n.Name)
+			}
+			n.Join()
 		}
 	}
 }
 
 // onDCState handles the DC's announcement that it has become busy or idle.
 func (c *Core) onDCState(state wire.DCState) {
-	c.dcState = state
-	if state.Idle {
-		c.view.ForgetMigrationOrders()
-		c.node.DCIdle()
+	if c.dcState = state; !state.Idle {
+		return
 	}
-	c.noteMissedJoins()
-	c.noteImmovableResources()
+	c.guard.DCIdle()
+	// An idle DC has admitted all members, some of them perhaps while this controller was in another partition.
+	for _, n := range c.view.Peers.All() {
+		if n.Online() && n.IsAway && c.node.Joined() && n.StartedAt <= c.view.RoundSince && !c.view.IsCrashLooping(n) {
+			n.Join()
+		}
+	}
 }
 
 // recordSenderInfo records the identity and the protocol versions that a member announces.
@@ -110,12 +113,12 @@ func (c *Core) recordSenderInfo(from messaging.MemberID, n *peer.Node, m *wire.M
 	switch {
 	case m.Vote != nil:
 		speakers.Heard(from, m.Vote.Speaks)
-		c.identify(n, nodes.Introduction{Boot: m.Vote.BootID, Run: m.Vote.Boot, Uptime: m.Vote.Uptime, BootAge: m.Vote.BootAge})
+		n.Identify(m.Vote.BootID, m.Vote.Boot)
 	case m.Offer != nil:
 		speakers.Heard(from, m.Offer.Speaks)
 	case m.JoinRequest != nil:
 		speakers.Heard(from, m.JoinRequest.Speaks)
-		c.identify(n, nodes.Introduction{Boot: m.JoinRequest.BootID, Run: m.JoinRequest.Boot})
+		n.Identify(m.JoinRequest.BootID, m.JoinRequest.Boot)
 	case m.JoinAck != nil:
 		speakers.Heard(from, m.JoinAck.Speaks)
 	}
@@ -128,31 +131,18 @@ func (c *Core) messageToNode(from messaging.MemberID, m *wire.Message) {
 			c.view.Settled = c.view.Settled || m.Offer.Settled
 		}
 		c.node.OnOffer(from, m.Offer)
-		c.node.ArmWatchdog()
+
 	case m.JoinAck != nil:
 		c.node.OnJoinAck(from, m.JoinAck)
 	case m.JoinConfirm != nil:
 		c.node.OnMemberJoined()
-	case m.Invoke != nil:
-		c.noteRemoteContact(&m.Invoke.Action)
-		c.noteActivation(m.Invoke)
-		c.view.NoteMigrationOrder(m.Invoke)
-		c.node.OnInvoke(from, m.Invoke)
+
 	case m.Shutdown != nil:
 		if from == c.view.DC {
-			c.view.Record(c.view.Peers.Get(m.Shutdown.To)).Apply(nodes.ShutdownOrdered, c.view.Now.Mono)
+			c.view.Peers.Get(m.Shutdown.To).IsStopping = true
 		}
 		c.node.OnShutdown(from, m.Shutdown)
-	case m.FenceRun != nil:
-		if c.node.AdmitsFenceRun(from, m.FenceRun) {
-			c.node.OnFenceRun(from, m.FenceRun)
-		}
-	case m.FenceRecall != nil:
-		c.node.OnFenceRecall(from, m.FenceRecall)
-	case m.Management != nil:
-		if c.hasCIBOutage() {
-			c.node.OnManagement(from, m.Management)
-		}
+
 	case m.Forget != nil:
 		c.node.OnForget(m.Forget)
 	case m.Expired != nil:
@@ -172,15 +162,12 @@ func (c *Core) messageToDC(from messaging.MemberID, n *peer.Node, m *wire.Messag
 		c.dc.OnAnnounce(from, m.Announce)
 	case m.Outage != nil:
 		c.dc.OnOutage(n, m.Outage)
-		if c.view.Record(n).VitalOutage && !c.hasCIBOutage() {
-			c.node.ReportManagement(n, m.Outage.Held, c.dc.AwaitsActionOn(n))
-		}
+
 	case m.Ack != nil:
 		c.dc.OnAck(m.Ack)
 	case m.FenceRequest != nil:
-		c.dc.OnFenceRequest(m.FenceRequest)
-	case m.FenceRan != nil:
-		c.dc.OnFenceRan(answerOf(m.FenceRan))
+		c.dc.OnFenceRequest(*m.FenceRequest)
+
 	}
 }
 

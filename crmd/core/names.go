@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
 )
@@ -17,7 +18,7 @@ import (
 
 // setRingView passes a quorum view to the peer cache. It returns the nodes that have left the ring and the nodes that
 // have entered the ring. The view might assign a new name to the ID of an absent node. The ID might then refer to a
-// different machine. In that case, setRingView deletes the lifecycle record for the ID.
+// different machine. In that case, setRingView forgets what is known about the ID.
 func (c *Core) setRingView(q messaging.QuorumView) (left, entered []*peer.Node) {
 	v := c.view
 	before := c.nodeNames()
@@ -25,7 +26,8 @@ func (c *Core) setRingView(q messaging.QuorumView) (left, entered []*peer.Node) 
 	after := c.nodeNames()
 	for _, n := range v.Peers.All() {
 		if was := before[n.ID]; was != "" && was != after[n.ID] && !n.Ring && n.Member == (messaging.MemberID{}) {
-			v.Nodes.Remove(n.UUID())
+			n.Liveness = peer.Liveness{}
+			v.Roll.Forget(view.Machine(n))
 		}
 	}
 	if c.dc != nil && !maps.Equal(before, after) {
@@ -57,7 +59,7 @@ func (c *Core) releaseNamesOfRemotes() {
 // forgetNode discards what this controller knows about a cluster node that has been removed.
 func (c *Core) forgetNode(n *peer.Node) {
 	c.view.Peers.Remove(n.ID)
-	c.view.Nodes.Remove(n.UUID())
+	c.view.Roll.Forget(view.Machine(n))
 }
 
 func (c *Core) nodeNames() map[messaging.NodeID]string {

@@ -37,9 +37,7 @@ func (c *Core) onAsk(a *wire.Ask) {
 		ID: a.ID, Node: s.Node, NodeID: s.ID, DC: s.DC, State: s.State, Quorate: s.Quorate, Transition: s.Transition,
 		Idle: s.Idle, Version: s.Version, FeatureSet: s.FeatureSet,
 	}
-	if !c.view.Stale {
-		answer.AdminEpoch, answer.Epoch = c.view.Version.AdminEpoch, c.view.Version.Epoch
-	}
+
 	c.view.Send(&wire.Message{Answer: answer})
 }
 
@@ -59,7 +57,7 @@ func (c *Core) Peers() []crmd.Peer {
 // FenceHistory returns the fencing operations against a node, newest first.
 func (c *Core) FenceHistory(node string) []crmd.FenceEvent {
 	var list []crmd.FenceEvent
-	for _, e := range c.view.Fences.Shown(node) {
+	for _, e := range c.view.Fences.History(node) {
 		list = append(list, crmd.FenceEvent{
 			ID: e.ID, Target: e.Target, Action: e.Action, Device: e.Device, Client: e.Client, Origin: e.Origin, Dlg: e.Delegate,
 			State: e.State, Reason: e.Why, Completed: e.Completed,

@@ -8,7 +8,6 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
@@ -21,30 +20,47 @@ import (
 // A partition without quorum keeps most attributes beyond the grace period, because such a partition cannot tell a
 // dead node from a network outage.
 
+// An attributeLife tracks whether the transient attributes of a node are still valid.
+type attributeLife struct {
+	// expiry is when the attributes are deleted unless the node returns.
+	expiry peer.Mark
+	// hasLeftCleanly is set if the node had shut down or had been fenced when expiry was set.
+	hasLeftCleanly bool
+	// isStale is set from the decision to delete the attributes until the CIB confirms it.
+	isStale bool
+}
+
+func (s *nodeStates) lifeOf(n *peer.Node) *attributeLife {
+	if s.attributes[n.ID] == nil {
+		s.attributes[n.ID] = &attributeLife{}
+	}
+	return s.attributes[n.ID]
+}
+
 // hasAttributesOfEarlierBoot reports whether a node's transient attributes were set before the node's latest reboot.
 // Such attributes remain in the CIB if two things are true: no DC has noticed the reboot, and another node has kept the
 // status section.
 func hasAttributesOfEarlierBoot(v *view.Cluster, n *peer.Node) bool {
-	return v.Record(n).Outlived(v.Seen.Attr(n.UUID(), nodes.BootIDAttr))
+	return n.HasRebootedSince(v.Seen.Attr(n.UUID(), cib.AttrBootID))
 }
 
 // startExpiry starts the grace period for a node's transient attributes.
 func (s *nodeStates) startExpiry(n *peer.Node) {
-	a := &s.Record(n).Attributes
-	if a.Expiry.Set {
+	a := s.lifeOf(n)
+	if a.expiry.Set {
 		return
 	}
-	a.Expiry = nodes.MarkAt(s.Now.Mono + s.Cfg.Grace)
-	a.LeftCleanly = s.Record(n).ExpectedDown()
+	a.expiry = peer.MarkAt(s.Now.Mono + s.Cfg.Grace)
+	a.hasLeftCleanly = n.HasExited || s.IsExpectedDown(n)
 	s.setExpiryTimer()
 }
 
 // resumeExpiry starts a new grace period for the attributes that were kept while this partition had no quorum.
 func (s *nodeStates) resumeExpiry() {
 	for _, n := range s.Peers.All() {
-		if s.Quorum.Quorate && s.Record(n).Away() && !n.Online() && s.Seen.Attr(n.UUID(), nodes.BootIDAttr) != "" {
+		if s.Quorum.Quorate && n.IsAway && !n.Online() && s.Seen.Attr(n.UUID(), cib.AttrBootID) != "" {
 			// Discard the old grace period, which could end while the partitions are still merging.
-			s.Record(n).Attributes.Expiry = nodes.Mark{}
+			s.lifeOf(n).expiry = peer.Mark{}
 			s.startExpiry(n)
 		}
 	}
@@ -54,14 +70,13 @@ func (s *nodeStates) resumeExpiry() {
 // transient attributes in two cases: it still runs the same controller process, or its controller has crashed but the
 // machine has not rebooted. Otherwise the attributes are deleted.
 func (s *nodeStates) cancelExpiry(n *peer.Node, req *wire.JoinRequest) {
-	r := s.Record(n)
-	if !r.Attributes.Expiry.Set {
+	if !s.lifeOf(n).expiry.Set {
 		return
 	}
-	r.Attributes.Expiry = nodes.Mark{}
-	sameBoot := req.BootID != "" && req.BootID == s.Seen.Attr(n.UUID(), nodes.BootIDAttr)
+	s.lifeOf(n).expiry = peer.Mark{}
+	sameBoot := req.BootID != "" && req.BootID == s.Seen.Attr(n.UUID(), cib.AttrBootID)
 	onlyCrashed := sameBoot && !s.hasLeftOnPurpose(n)
-	if !r.SameController(req.Boot) && !onlyCrashed && s.hasAttributes(n) {
+	if req.Boot != n.JoinedProcess && !onlyCrashed && s.hasAttributes(n) {
 		s.eraseAttributes(n, nil)
 	}
 }
@@ -70,11 +85,11 @@ func (s *nodeStates) cancelExpiry(n *peer.Node, req *wire.JoinRequest) {
 // the grace period.
 func (s *nodeStates) expireAttributes() {
 	for _, n := range s.Peers.All() {
-		a := &s.Record(n).Attributes
-		if !a.Expiry.Set || a.Expiry.At > s.Now.Mono {
+		a := s.lifeOf(n)
+		if !a.expiry.Set || a.expiry.At > s.Now.Mono {
 			continue
 		}
-		a.Expiry = nodes.Mark{}
+		a.expiry = peer.Mark{}
 		paths := s.pathsToExpire(n)
 		if n.Online() || len(paths) == 0 {
 			continue
@@ -82,14 +97,14 @@ func (s *nodeStates) expireAttributes() {
 		// The CIB might refuse the deletion, for example during a merge. Start another grace period, and retry at its
 		// end if the node is still absent. Do not retry once the node has returned, because its running services might
 		// still need the attributes.
-		a.Expiry = nodes.MarkAt(s.Now.Mono + s.Cfg.Grace)
+		a.expiry = peer.MarkAt(s.Now.Mono + s.Cfg.Grace)
 		if s.Stale {
 			continue
 		}
 		for _, path := range paths {
 			s.writer.deleteStatus(n.UUID(), path, func(err error) {
 				if err == nil && path == attributesPath(n) {
-					a.Expiry = nodes.Mark{}
+					a.expiry = peer.Mark{}
 				}
 			})
 		}
@@ -113,12 +128,12 @@ func (s *nodeStates) pathsToExpire(n *peer.Node) (paths []string) {
 		return nil
 	}
 	mayAct := s.Quorum.Quorate || strings.EqualFold(s.Options.Text("no-quorum-policy"), "ignore")
-	if mayAct && !s.AwaitsTermination(n.UUID()) || s.hasLeftOnPurpose(n) || s.Seen.Attr(n.UUID(), nodes.BootIDAttr) == "" {
+	if mayAct && !s.AwaitsTermination(n.UUID()) || s.hasLeftOnPurpose(n) || s.Seen.Attr(n.UUID(), cib.AttrBootID) == "" {
 		return []string{attributesPath(n)}
 	}
 	for nv := range document.All(document.Child(s.NodeState(n.UUID()), "transient_attributes"), "nvpair") {
 		switch name := document.Get(nv, "name"); name {
-		case nodes.UnfencedAttr, "#digests-all", "#digests-secure":
+		case view.UnfencedAttr, "#digests-all", "#digests-secure":
 			paths = append(paths, attributesPath(n)+"//nvpair[@name='"+name+"']")
 		}
 	}
@@ -127,14 +142,14 @@ func (s *nodeStates) pathsToExpire(n *peer.Node) (paths []string) {
 
 // hasLeftOnPurpose reports whether a node had shut down, or was shutting down, when it left.
 func (s *nodeStates) hasLeftOnPurpose(n *peer.Node) bool {
-	return s.Record(n).Attributes.LeftCleanly || s.Seen.Attr(n.UUID(), "shutdown") != ""
+	return s.lifeOf(n).hasLeftCleanly || s.Seen.Attr(n.UUID(), "shutdown") != ""
 }
 
 // setExpiryTimer sets the timer for the grace period that ends first.
 func (s *nodeStates) setExpiryTimer() {
-	var next nodes.Mark
-	for _, r := range s.Nodes.All() {
-		if at := r.Attributes.Expiry; at.Set && (!next.Set || at.At < next.At) {
+	var next peer.Mark
+	for _, a := range s.attributes { // any order
+		if at := a.expiry; at.Set && (!next.Set || at.At < next.At) {
 			next = at
 		}
 	}
@@ -146,10 +161,10 @@ func (s *nodeStates) setExpiryTimer() {
 // eraseAttributes deletes a node's transient attributes. If the CIB refuses the deletion,
 // the DC repeats it before letting the node join again.
 func (s *nodeStates) eraseAttributes(n *peer.Node, then func(error)) {
-	s.Record(n).Attributes.Stale = true
+	s.lifeOf(n).isStale = true
 	s.writer.deleteStatus(n.UUID(), attributesPath(n), func(err error) {
 		if err == nil {
-			s.Record(n).Attributes.Stale = false
+			s.lifeOf(n).isStale = false
 		}
 		if then != nil {
 			then(err)
@@ -167,6 +182,6 @@ func unfencingAttrs(node string, u wire.Unfencing) []cib.AttrUpdate {
 	return []cib.AttrUpdate{
 		{Node: node, Name: "#digests-all", Value: u.Digests},
 		{Node: node, Name: "#digests-secure", Value: u.SecureDigests},
-		{Node: node, Name: nodes.UnfencedAttr, Value: u.Time},
+		{Node: node, Name: view.UnfencedAttr, Value: u.Time},
 	}
 }

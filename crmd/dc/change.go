@@ -16,7 +16,6 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/alerts"
 	"github.com/quorate/quorate/crmd/history"
-	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/pengine/replan"
@@ -62,7 +61,7 @@ func (t *transitions) onStatusChanged(diffs []view.Difference) {
 			// The DC deletes this attribute when its node is lost, which allows the node to be fenced.
 			t.schedule("transient attribute removal: maintenance")
 		}
-		if slices.Contains(diff.GoneAttrs, nodes.UnfencedAttr) && !expected {
+		if slices.Contains(diff.GoneAttrs, view.UnfencedAttr) && !expected {
 			// The attribute that records an unfencing disappears when a remote node reboots. Abort the current
 			// graph, because it might start resources on that node without unfencing the node first.
 			t.invalidate("the attribute that marks a node as unfenced was removed")

@@ -56,7 +56,7 @@ func (t *transitions) maybeRunScheduler() {
 	if t.blockedBy() != "" {
 		return
 	}
-	if t.clearRemoteShutdowns() || t.forgetFailedGuestStarts() || t.dropDoubtedStatus() {
+	if t.clearRemoteShutdowns() || t.forgetFailedGuestStarts() || t.states.syncAbsentRemotes() {
 		return
 	}
 	t.states.syncRemoteEntries()
@@ -78,19 +78,17 @@ func (t *transitions) maybeRunScheduler() {
 	if t.concurrent != nil {
 		root, t.concurrent.unseenDown = t.concurrent.ledger.Show(root), nil
 	}
-	if members := t.membersToEvacuate(); len(members) > 0 {
-		root, t.notBefore = withStandby(root, members), t.Now.Mono+evacuationInterval
-	}
+
 	if members := t.joins.unstoredStandbys(); len(members) > 0 {
 		root = withStandby(root, members)
 	}
-	root = t.reprobes.show(t.starts.show(t.withProbeArrivals(root)))
+	root = t.claims.show(t.reprobes.show(t.starts.show(t.withProbeArrivals(root))))
 	if t.DistrustsCIB() {
 		root = frozen(root)
 	}
 	t.Emit(step.SetTimer{Name: timerCompute, At: t.Now.Mono + computeLimit})
 	t.Emit(step.Compute{Token: t.computing, Req: pengine.Request{
-		CIB: document.Compact(t.dropLostShutdowns(t.withLostQuorum(root))), Now: t.Now.Wall,
+		CIB: document.Compact(t.withLostQuorum(root)), Now: t.Now.Wall,
 		Reference: fmt.Sprintf("pe_calc-dc-%d-%d", t.Now.Wall.Unix(), t.computing),
 	}})
 }
@@ -117,6 +115,8 @@ func (t *transitions) blockedBy() string {
 	case !t.Options.Bool("stonith-enabled") && slices.ContainsFunc(t.Members, t.Speakers.IsIncompatible):
 		// With fencing, the scheduler fences such a member. Without, it would assume that the member runs nothing.
 		return "a node of an incompatible release may be running resources; stop the cluster on that node"
+	case t.ReportWaitLeft() > 0:
+		return "waiting for the members to report what they hold"
 	case graceLeft(t.Cluster) > 0:
 		return "waiting for a controller to restart"
 	case isolationWaitLeft(t.Cluster) > 0:
@@ -135,7 +135,7 @@ func (t *transitions) blockedBy() string {
 
 // startupWaitLeft returns the remaining time of the startup wait. Before the DC runs the scheduler for the first time
 // in a cluster, it waits for the configured nodes to join. This wait prevents the fencing of nodes that are still
-// booting. The DC does not wait for an absent node that the CIB shows as down, because such a node would not be fenced.
+// booting. The DC does not wait for an absent node that is known to be down, because such a node would not be fenced.
 func (t *transitions) startupWaitLeft() time.Duration {
 	if t.settled {
 		return 0
@@ -145,7 +145,7 @@ func (t *transitions) startupWaitLeft() time.Duration {
 		return 0
 	}
 	for _, n := range t.Peers.All() {
-		isDown := !n.Ring && document.Get(t.NodeState(n.UUID()), "expected") == "down"
+		isDown := !n.Ring && t.IsExpectedDown(n)
 		if n.Configured && !isDown && (!n.Online() || t.joins.phase(n.Member) != join.Confirmed) {
 			return left
 		}

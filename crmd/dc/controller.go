@@ -5,7 +5,6 @@ package dc
 
 import (
 	"github.com/quorate/quorate/crmd/fsa"
-	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
@@ -23,7 +22,7 @@ type Controller struct {
 	fencer      *fencer
 	states      *nodeStates
 	writer      *writer
-	certifier   *certifier
+	claims      *claims
 	warnings    *warnings
 
 	published *wire.DCState // the state that was last sent to the members
@@ -33,48 +32,31 @@ type Controller struct {
 
 // newController creates the parts of a controller and connects them.
 func newController(c *view.Cluster) *Controller {
-	d := &Controller{Cluster: c, certifier: &certifier{Cluster: c}, warnings: &warnings{Cluster: c}, recordedOutages: map[string]string{}}
-	d.fencer = newFencer(c)
-	d.states = newNodeStates(c)
-	d.transitions = newTransitions(c)
-	d.writer = newWriter(c, d.transitions.abort)
+	w, s, t, u := newWriter(c), newNodeStates(c), newTransitions(c), &unpacked{view: c}
+	d := &Controller{Cluster: c, writer: w, states: s, transitions: t, warnings: &warnings{Cluster: c}, recordedOutages: map[string]string{}}
 	d.joins = newJoins(c, func() { d.published = nil })
-
-	d.joins.states = d.states
-	d.joins.transitions = d.transitions
-	d.joins.writer = d.writer
-	d.states.joins = d.joins
-	d.states.transitions = d.transitions
-	d.states.writer = d.writer
-	d.fencer.joins = d.joins
-	d.fencer.states = d.states
-	d.fencer.transitions = d.transitions
-	d.fencer.writer = d.writer
-	d.certifier.writer = d.writer
-	d.transitions.certifier = d.certifier
-	d.transitions.fencer = d.fencer
-	d.transitions.joins = d.joins
-	d.transitions.reprobes = &reprobes{Cluster: c, certifier: d.certifier, writer: d.writer}
-	d.transitions.states = d.states
-	d.transitions.warnings = d.warnings
-	d.transitions.writer = d.writer
+	d.fencer = &fencer{Cluster: c, joins: d.joins, states: s, transitions: t, writer: w, unfenceIDs: map[string]string{}}
+	d.claims = &claims{Cluster: c, states: s, transitions: t, unpacked: u, refused: map[claimKey]*refusal{}}
+	d.joins.states, d.joins.transitions, d.joins.writer = s, t, w
+	s.joins, s.transitions, s.writer = d.joins, t, w
+	t.claims, t.fencer, t.joins, t.states, t.warnings, t.writer = d.claims, d.fencer, d.joins, s, d.warnings, w
+	t.unpacked, t.reprobes = u, &reprobes{Cluster: c, unpacked: u, writer: w}
 	return d
 }
 
 // New returns a Controller that takes on the DC role. Call it when this node has just been elected.
 func New(c *view.Cluster) *Controller {
 	d := newController(c)
-	for _, r := range d.Nodes.All() {
-		r.Attributes = nodes.Attributes{}
-	}
+	d.states.awaitStartingControllers()
+	d.states.markDirty()
 	d.Input(fsa.InElectionDC, "won the election")
 	d.Log(step.Info, "this node is the dc now", "node", d.Cfg.Name)
 	d.states.writeIdentity()
 	d.states.syncQuorum()
 	d.states.syncNodeStates()
-	d.fencer.adoptFencing()
+
 	for _, n := range d.Peers.All() {
-		if d.Record(n).Away() {
+		if n.IsAway {
 			d.states.startExpiry(n)
 		}
 	}
@@ -97,57 +79,55 @@ func (d *Controller) Proceed() {
 	d.joins.storeStartStates()
 	d.writer.expireVersionWait()
 	d.transitions.markGuestsDown()
-	d.states.reprobeTargets()
 	d.states.verifyCIB()
 	d.transitions.followCIBCheck()
-	d.fencer.releaseRequests()
+	d.fencer.proceed()
+	d.claims.proceed()
 	d.transitions.maybeRunScheduler()
 	d.publishState()
-	d.fencer.setFenceTimer()
 	d.transitions.setHoldTimer()
 }
 
 // The names of the DC's timers.
 const (
+	timerRound      = "dc round" // the members have had time to report
 	timerJoin       = "join"
 	timerOffer      = "offer"
 	timerHold       = "hold" // a delayed scheduler run may begin
 	timerRecheck    = "recheck"
 	timerFence      = "fence"
 	timerRefence    = "refence"
-	timerRequests   = "requests" // a held fencing request expires
 	timerAttributes = "attributes"
 	timerRewrite    = "rewrite"
 	timerCompute    = "compute"
 	timerMissing    = "missing"
-	timerReprobe    = "reprobe" // retry erasing a resource's history on a migration target
+	timerClaims     = "claims"
 )
 
 // Timer handles the expiry of one of the DC's timers.
 func (d *Controller) Timer(name string) {
 	switch name {
+	case timerRound:
+		d.states.markDirty()
 	case timerJoin:
 		d.joins.onJoinTimeout()
 	case timerOffer:
 		d.joins.retryJoins()
 	case timerRecheck:
 		d.transitions.recheck()
-	case timerRequests:
-		d.fencer.releaseRequests()
+
 	case timerRefence:
 		d.fencer.onRetryTimer()
 	case timerCompute:
 		d.transitions.onSchedulerTimeout()
 	case timerMissing:
 		d.states.onMissingTimeout()
-	case timerReprobe:
-		d.states.setReprobeTimer()
+
 	case timerRewrite:
 		d.states.retryWrites()
 	case timerAttributes:
 		d.states.expireAttributes()
-	case timerFence:
-		d.fencer.onDeadline()
+
 	}
 }
 

@@ -58,7 +58,7 @@ func displacedNodes(v *view.Cluster) map[string]string {
 // belongs to n, and not to an earlier machine with the same ID. Comparing the names is not
 // enough: if n was renamed while it was running, n's controller keeps writing the old name.
 func describes(v *view.Cluster, state *etree.Element, n *peer.Node) bool {
-	hasStayed := n.Ring && !v.Record(n).Away() && document.Get(state, "in_ccm") == "true"
+	hasStayed := n.Ring && !n.IsAway && document.Get(state, "in_ccm") == "true"
 	return n.Name == "" || hasStayed || hasName(state, n) || hasName(v.NodeEntry(n.UUID()), n)
 }
 

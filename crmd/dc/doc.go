@@ -13,15 +13,14 @@
 // Controller is a facade over parts that each own their state:
 //   - joins runs the join protocol (joins.go).
 //   - transitions runs the scheduler and executes its graphs (transitions.go).
-//   - fencer coordinates fencing and unfencing (fencer.go).
+//   - fencer turns fencing requests into jobs (fencer.go).
 //   - nodeStates keeps the CIB's description of the nodes up to date (nodestates.go).
 //   - writer makes CIB writes and tracks their completion (writer.go).
-//   - certifier attaches safety evidence to actions (certify.go).
+//   - claims holds each activation back until the roll call has room for it (claims.go).
 //   - warnings logs problems of the configuration (problems.go).
 //
-// All parts share one view of the cluster. A part calls another part only through a callback or an interface,
-// which is declared next to the type of the calling part. Events that concern several parts are handled in
-// events.go, and all other events in forward.go.
+// All parts share one view of the cluster. Events that concern several parts are handled in events.go, and all other
+// events in forward.go.
 //
 // # Guarantees
 //
@@ -30,6 +29,6 @@
 //   - A change that the graph did not expect aborts the graph.
 //   - A node obeys only the DC that it elected. The election relies on virtual synchrony, so two
 //     controllers that see each other agree on the DC.
-//   - A fenced node's history is erased before the fencing is confirmed to the graph, and no action
-//     that depends on the fencing runs without that confirmation.
+//
+// None of that is needed to keep a resource from running twice. That rests on the roll call alone, and on the limit in each claim.
 package dc

@@ -4,157 +4,146 @@
 package dc
 
 import (
-	"fmt"
+	"maps"
+	"slices"
 	"strconv"
-	"strings"
 
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
-	"github.com/quorate/quorate/crmd/internal/nodes"
+	"github.com/quorate/quorate/crmd/internal/roll"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
-	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/lrmd/hold"
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/pengine/status"
 )
 
-// markDown records in the CIB that a node is down and runs no resources.
+// This file makes the status section show what the roll call knows about absent machines. Nothing flows the other way.
+
+// markDown records in the CIB that a cluster node has been fenced.
 func (s *nodeStates) markDown(n *peer.Node, then func(error)) {
-	e := document.New("node_state", "id", n.UUID(), "uname", n.Name, "in_ccm", "false", "crmd", "offline",
-		"crm-debug-origin", "send_stonith_update", "join", "down", "expected", "down")
-	if s.Record(n).AwaitsUnfencing {
-		document.Set(e, nodes.CutOffAttr, "true")
-		s.setArrivals(e, s.arrivalsOn(n.UUID(), n.Name))
-	}
-	s.written[n.ID] = fmt.Sprint([][2]string{{"in_ccm", "false"}, {"crmd", "offline"}, {"join", "down"}, {"expected", "down"}})
-	s.writer.writeStatus("fencing of "+n.Name, e)
+	attrs := [][2]string{{"in_ccm", "false"}, {"crmd", "offline"}, {"join", "down"}, {"expected", "down"}}
+	s.writeState(n, attrs, "send_stonith_update")
 	s.eraseAttributes(n, nil)
-	s.onMigrationSourceFenced(n.UUID())
 	s.writer.eraseHistory(n.UUID(), then)
 }
 
-// markUnlistedDown is like [nodeStates.markDown], but for a node name that appears only in the CIB, for example
-// because the node was removed from corosync.conf. It reports whether the CIB has such a node.
-func (s *nodeStates) markUnlistedDown(name string, then func(error)) bool {
-	for entry := range document.Children(document.Section(s.Root, "nodes"), "node") {
-		id, uname := document.ID(entry), document.Get(entry, "uname")
-		if !strings.EqualFold(uname, name) || document.Get(entry, "type") == "remote" {
-			continue
-		}
-		if n := s.Peers.ByUUID(id); n != nil && n.Ring {
-			return false // The ID belongs to a running machine with another name.
-		}
-		s.writer.writeStatus("fencing of "+uname, document.New("node_state", "id", id, "uname", uname,
-			"in_ccm", "false", "crmd", "offline", "join", "down", "expected", "down"))
-		s.writer.deleteStatus(id, view.StatePath(id, "transient_attributes"), nil)
-		s.writer.eraseHistory(id, then)
-		return true
-	}
-	return false
-}
-
-// dropFenceDevices handles a node that has shut down while only fence devices were active on it, as happens in
-// maintenance mode. It deletes the history of those devices, and reports whether there were any. This is safe because
-// a fence device has no process that could still be running.
-func (s *nodeStates) dropFenceDevices(n *peer.Node) bool {
-	state := s.NodeState(n.UUID())
-	if n.Online() || document.Get(state, "expected") != "down" {
-		return false
-	}
-	var devices []string
-	for r := range document.All(state, "lrm_resource") {
-		if !history.MayRun(r) {
-			continue
-		}
-		if document.Get(r, "class") != "stonith" {
-			return false
-		}
-		devices = append(devices, document.ID(r))
-	}
-	for _, id := range devices {
-		s.Log(step.Info, "marking a fence device as stopped, because it was the only resource on a node that has shut down",
-			"node", n.Name, "device", id)
-		s.writer.deleteStatus(n.UUID(), view.HistoryPath(n.UUID(), id), nil)
-	}
-	return len(devices) > 0
-}
-
-// recordCutOffs sets the cut_off attribute in the node_state of each node that was fenced from storage or the
-// network and still needs unfencing. The attribute can be missing because release 70c3bf3 did not write it.
-func (s *nodeStates) recordCutOffs() {
-	for _, n := range s.Peers.All() {
-		isRecorded := document.Get(s.NodeState(n.UUID()), nodes.CutOffAttr) == "true"
-		if s.HaveQuorum && s.Record(n).AwaitsUnfencing && !n.Online() && !isRecorded && s.ShowsFenced(n) {
-			s.writer.writeStatus("fencing of "+n.Name, document.New("node_state", "id", n.UUID(), nodes.CutOffAttr, "true"))
-		}
-	}
-}
-
-// clearCutOff resets a node's cut_off attribute in the CIB after the node has been unfenced.
-func (s *nodeStates) clearCutOff(n *peer.Node) {
-	if n != nil && document.Get(s.NodeState(n.UUID()), nodes.CutOffAttr) == "true" {
-		e := document.New("node_state", "id", n.UUID(), nodes.CutOffAttr, "false")
-		s.setArrivals(e, nil)
-		s.writer.writeStatus("unfencing of "+n.Name, e)
-	}
-}
-
-// markRemoteDown records in the CIB that a remote or guest node is down and runs no resources.
+// markRemoteDown records in the CIB that a remote or guest node has been fenced.
 func (s *nodeStates) markRemoteDown(name string, then func(error)) {
-	// Each fencing must change the node's entry, even within the same second. The controllers wait for that change before
-	// they believe that the node is connected again; see [nodes.Record.Recorded].
-	fencedAt := s.Now.Wall.Unix()
-	if document.Get(s.NodeState(name), "node_fenced") == strconv.FormatInt(fencedAt, 10) {
-		fencedAt++
-	}
-	e := view.RemoteState(name, "in_ccm", "false", "absent", "true", "node_fenced", strconv.FormatInt(fencedAt, 10))
-	if s.DefinesRemote(name) && s.hasUnfencingDevice() {
-		s.setArrivals(e, s.arrivalsOn(name, name))
-	}
-	s.writer.writeStatus("fencing of "+name, e)
+	fencedAt := strconv.FormatInt(s.Now.Wall.Unix(), 10)
+	s.writer.writeStatus("fencing of "+name, view.RemoteState(name, "in_ccm", "false", "absent", "true", "node_fenced", fencedAt))
 	s.writer.deleteStatus(name, view.StatePath(name, "transient_attributes"), nil)
-	s.onMigrationSourceFenced(name)
 	s.writer.eraseHistory(name, then)
 }
 
-// recordRemoteFencings marks fenced remote nodes as down if the CIB does not show their fencing yet, for example
-// because a write was refused. Without the mark, the scheduler would fence such a node again. The method skips a
-// remote node if the cluster has contacted the node after the fencing. It also skips the node if another partition
-// might have had quorum in the meantime.
-func (s *nodeStates) recordRemoteFencings() {
-	for _, r := range s.Nodes.All() {
-		if r.IsFenced() && !r.Recorded() && s.Remote(r.ID) != "" {
-			s.markRemoteDown(r.ID, nil)
+// dropEndedHistory deletes the records of the resources that seem active on an absent machine, but that it does not hold. That
+// includes its fence devices, which have no process that could still be running.
+func (s *nodeStates) dropEndedHistory(uuid string, m roll.Machine) {
+	for r := range document.All(s.NodeState(uuid), "lrm_resource") {
+		isKept := history.AgentOf(r).IsConnection() && len(s.Roll.Holds(m)) > 0 // A detached node's guests are still there.
+		if id := document.ID(r); history.MayRun(r) && !isKept && !s.Roll.Has(m, hold.Hold{Resource: id}) {
+			s.writer.deleteStatus(uuid, view.HistoryPath(uuid, id), nil)
+			s.transitions.invalidate(id + " is no longer active on " + s.NameOf(m))
 		}
 	}
 }
 
-// remove deletes a node's entries. If the CIB refuses, [nodeStates.retryWrites] tries again.
-func (s *nodeStates) remove(name string) {
-	b := &batch{then: func(err error) {
-		if err == nil {
-			delete(s.removing, name)
+// syncAbsentNodes corrects what the CIB says about the cluster nodes without a controller.
+func (s *nodeStates) syncAbsentNodes() {
+	for _, n := range s.Peers.All() {
+		state, m := s.NodeState(n.UUID()), view.Machine(n)
+		switch {
+		case n.Name == "" || n.Member != (messaging.MemberID{}) || isMoving(displacedNodes(s.Cluster), n.UUID()):
+		case s.Roll.IsAccountedFor(m):
+			s.dropEndedHistory(n.UUID(), m)
+		case !s.UsesFencing() || !s.MayRunResources():
+		case !s.Options.Bool("startup-fencing") && !n.HasVanished && !s.MayRunAsMember(n.UUID()):
+			s.Roll.Declare(m)
+		case s.NodeEntry(n.UUID()) == nil && attrs.NodeID(s.Root, n.Name) == "" && s.removing[n.Name] == "":
+			// The scheduler ignores a node without an entry, so nobody would fence it.
+			s.Log(step.Warn, "adding a node to the nodes section of the CIB because it may run resources", "node", n.Name)
+			s.writer.write("node "+n.Name, nodeEntry(n.UUID(), n.Name))
+		case document.Get(state, "expected") == "member" && s.Seen.Attr(n.UUID(), "shutdown") != "":
+			// The scheduler would take the node for one that has shut down. It repeats its request if it joins again.
+			s.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: "shutdown", Delete: true}, nil)
 		}
-	}}
-	// Delete the node_state only if the node's entry in the nodes section is gone. A node with an entry but no
-	// node_state would be subject to startup fencing.
-	state := fmt.Sprintf("[not(configuration/nodes/node[@uname='%s'])]/status/node_state[@uname='%[1]s']", xpathSafe(name))
-	for _, path := range []string{s.removing[name], state} {
-		s.writer.removeEntries("removal of "+name, path, b.add())
 	}
 }
 
-// removeNode deletes a node's CIB entries after the node was removed from the cluster.
-//
-// If m.DeletesEntry is set, the sender of the message deletes the node's entry in the nodes
-// section itself. The DC then deletes that entry only if it is empty, like the entries that
-// [nodeStates.restoreUnfencedNodes] adds. An entry with attributes must be kept, because an
-// administrator might already have added the node again.
-func (s *nodeStates) removeNode(m *wire.RemoveNode) {
-	name := m.Name
-	s.removing[name] = fmt.Sprintf("/configuration/nodes/node[@uname='%s']", xpathSafe(name))
-	if m.DeletesEntry {
-		s.removing[name] += "[count(*)=0]"
+// syncAbsentRemotes corrects what the CIB says about the remote nodes to which no member is connected, and reports whether it has
+// written anything. The scheduler then either connects to a node that may hold resources, or fences it.
+func (s *nodeStates) syncAbsentRemotes() bool {
+	if !s.Roll.IsOpen() || !s.UsesFencing() {
+		return false
 	}
-	s.remove(name)
-	s.transitions.invalidate("node " + name + " removed")
+	for _, name := range s.remotesInUse() {
+		m, state := roll.Remote(name), s.NodeState(name)
+		switch isIdle := s.IsRemoteIdle(name); {
+		case len(s.Holders(name)) > 0 || s.Fences.TakesDown(name):
+		case !s.Roll.IsAccountedFor(m) && !s.Options.Bool("startup-fencing") && !s.Runs(name):
+			s.Roll.Declare(m)
+		case !s.Roll.IsAccountedFor(m) && isIdle:
+			s.writer.deleteStatus(name, "/cib/status/node_state[@id='"+xpathSafe(name)+"']", nil)
+		case !s.Roll.IsAccountedFor(m):
+		case len(s.Roll.Holds(m)) == 0 && (!isIdle || document.Get(state, "absent") != "true") && !s.isGuest(name):
+			s.writer.writeStatus("state of "+name, view.RemoteState(name, "in_ccm", "false", "absent", "true"))
+			s.writer.eraseHistory(name, nil)
+		case len(s.Roll.Holds(m)) > 0 && (document.Get(state, "absent") != "false" || document.Get(state, "node_fenced") != "0"):
+			s.writer.writeStatus("state of "+name, view.RemoteState(name, "in_ccm", "false", "absent", "false", "node_fenced", "0"))
+		}
+	}
+	return s.writer.isWriting()
+}
+
+// remotesInUse returns the remote and guest nodes for which the cluster has to account. A remote node that has never been
+// connected holds nothing.
+func (s *nodeStates) remotesInUse() (names []string) {
+	for entry := range document.Children(document.Section(s.Root, "nodes"), "node") {
+		if name := document.ID(entry); document.Get(entry, "type") == "remote" && status.IsMarkedInUse(s.Root, name) {
+			names = append(names, name)
+		}
+	}
+	return append(names, slices.Sorted(maps.Keys(s.guests()))...)
+}
+
+// guests maps the names of the guest nodes to their containers. It includes those that have been removed from the configuration
+// but may still hold something.
+func (s *nodeStates) guests() map[string]string {
+	containers := map[string]string{}
+	for state := range document.Children(document.Section(s.Root, "status"), "node_state") {
+		name := document.ID(state)
+		if container := document.Get(state, status.ContainerAttr); container != "" && len(s.Roll.Holds(roll.Remote(name))) > 0 {
+			containers[name] = container
+		}
+	}
+	for _, n := range s.Configuration().Nodes {
+		if n.IsGuest() {
+			containers[n.Name] = n.Connection.Launcher.ID
+		}
+	}
+	return containers
+}
+
+func (s *nodeStates) isGuest(name string) bool { return s.guests()[name] != "" }
+
+// declareStoppedGuests tells the roll call that a guest holds nothing while no machine holds its container.
+func (s *nodeStates) declareStoppedGuests() {
+	guests := s.guests()
+	if !s.Roll.IsOpen() || len(guests) == 0 {
+		return
+	}
+	isUnknownHost := func(name string) bool { return guests[name] == "" && !s.Roll.IsAccountedFor(roll.Remote(name)) }
+	if slices.ContainsFunc(s.remotesInUse(), isUnknownHost) {
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(guests)) {
+		m := roll.Remote(name)
+		isEmpty := s.Roll.IsAccountedFor(m) && len(s.Roll.Holds(m)) == 0
+		if !isEmpty && !s.Roll.IsHeld(guests[name]) && (!s.Roll.IsPresent(m) || len(s.Holders(name)) == 0) {
+			s.Roll.Declare(m)
+		}
+	}
 }

@@ -4,11 +4,10 @@
 package dc
 
 import (
-	"github.com/quorate/quorate/crmd/internal/nodes"
+	"github.com/quorate/quorate/crmd/internal/roll"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
-	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -22,15 +21,13 @@ func (d *Controller) CIBReplaced(configured bool, diffs []view.Difference) {
 		d.transitions.invalidate("the configuration was replaced")
 	}
 	d.transitions.onStatusChanged(diffs)
-	d.states.noteMigrations(diffs)
 	d.writer.runCallbacks(true)
 	d.transitions.invalidate("the CIB was replaced")
 	d.states.forgetWritten()
-	d.states.rescanMigrations()
+	d.states.markDirty()
 	d.states.writeIdentity()
 	d.states.syncQuorum()
 	d.states.syncNodeStates()
-	d.states.restoreRemoteStates()
 	d.joins.rejoinAll()
 	// The method rejoinAll covers only members that have been admitted. The call below covers members that are still
 	// joining.
@@ -49,7 +46,6 @@ func (d *Controller) CIBChanged(s view.Scope, diffs []view.Difference) {
 		d.transitions.invalidate("ticket change")
 	}
 	d.transitions.onStatusChanged(diffs)
-	d.states.noteMigrations(diffs)
 	d.joins.recoverErasedHistories(diffs)
 	if !s.Routine {
 		d.states.markDirty()
@@ -62,42 +58,27 @@ func (d *Controller) configChanged() {
 	d.transitions.forgetWatched()
 	d.transitions.reprobes.configChanged()
 	d.warnings.forgetDevices()
+	d.claims.hasNews = true
 	d.warnings.checkSettings()
 }
 
 // NodeGone handles the loss of a node's controller or of its ring membership.
 func (d *Controller) NodeGone(n *peer.Node, why messaging.Reason) {
 	d.transitions.failActionsOn(n)
-	d.fencer.onRunnerLost(n)
 	if why != messaging.ReasonProcDown {
 		d.states.startExpiry(n)
 	}
 	d.transitions.invalidate("node " + n.Name + " left")
 }
 
-// ControllerLost handles a node that is still in the ring, but whose controller was not
-// restarted within the grace period.
-func (d *Controller) ControllerLost(n *peer.Node) {
-	d.Log(step.Warn, "the controller of a node was not restarted within the grace period", "node", n.Name)
-	d.transitions.invalidate("controller of " + n.Name + " lost")
-}
-
-// CrashLoopChanged is called when a node's controller begins or ceases to crash repeatedly. It is also called when
-// the evacuation of the node's resources begins or ends.
-func (d *Controller) CrashLoopChanged(n *peer.Node) {
-	d.transitions.invalidate("the controller on " + n.Name + " has entered or left a crash loop")
-	d.joins.offerNewcomers()
-	d.states.syncNodeStates()
-}
-
 // MemberLeft handles a controller that left the controllers' process group.
 func (d *Controller) MemberLeft(m messaging.MemberID, n *peer.Node, why messaging.Reason) {
 	d.joins.forgetMember(m)
-	if d.Record(n).Is(nodes.CrashLooping) {
+	if d.IsCrashLooping(n) {
 		// The current transition does not depend on a node whose controller keeps crashing. Do not abort the transition
 		// each time that controller crashes, because aborting would interrupt the recovery on other nodes.
 		d.transitions.failActionsOn(n)
-		d.fencer.onRunnerLost(n)
+		d.transitions.schedule("the controller of " + n.Name + " keeps dying")
 	} else {
 		d.NodeGone(n, why)
 	}
@@ -107,7 +88,6 @@ func (d *Controller) MemberLeft(m messaging.MemberID, n *peer.Node, why messagin
 // FenceDescribed resumes the work that waited for the metadata of a fence agent.
 func (d *Controller) FenceDescribed() {
 	d.warnings.recheckDevices()
-	d.fencer.resumeUnfencings()
 }
 
 // FenceHistoryCleared requests a scheduler run after the fencing history was cleared. The history might have
@@ -115,5 +95,22 @@ func (d *Controller) FenceDescribed() {
 // transition adds that entry again.
 func (d *Controller) FenceHistoryCleared() { d.transitions.schedule("the fencing history was cleared") }
 
-// OnForgotten handles a node's answer to a request to erase the history of a resource.
-func (d *Controller) OnForgotten(f *wire.Forgotten) { d.states.onForgotten(f) }
+// OnRound handles a change of the group.
+func (d *Controller) OnRound() {
+	d.states.syncNodeStates()
+	d.Emit(step.SetTimer{Name: timerRound, At: d.Now.Mono + d.ReportWaitLeft()})
+}
+
+// OnRoll handles a valid message of the roll call.
+func (d *Controller) OnRoll(m *roll.Message, hasOpened bool) {
+	d.claims.hasNews = d.claims.hasNews || m.Kind != roll.Stored
+	isAboutNodes := m.Kind == roll.Report && d.Roll.HasAllReports() || m.Kind == roll.Down || m.Kind == roll.Leave
+	if isAboutNodes && m.Machine.RemoteName() == "" {
+		d.states.markDirty()
+		d.states.syncNodeStates()
+	}
+	if hasOpened && d.fencer.awaitsOpenRound {
+		d.fencer.awaitsOpenRound = false
+		d.transitions.schedule("all nodes are accounted for")
+	}
+}

@@ -92,37 +92,21 @@ func (t *transitions) noteUnfenced(e fencing.Event) {
 	}
 }
 
-// mustAwaitFencing reports whether an action has to wait for a fencing in progress. An action waits
-// if it starts a resource on the fencing target, migrates one away from it, or connects to a remote node that
-// is being fenced. The DC enforces this order because the scheduler does not.
-//
-// Without the wait, the target could reboot and start a resource before a slow fence device reports its result. On
-// receiving the result, the DC would erase the target's operation history, and would then start the resource on a
-// second node.
+// mustAwaitFencing reports whether an action would activate a resource on a node that is being fenced, or connect to one. The
+// scheduler does not know of such a fencing.
 func (t *transitions) mustAwaitFencing(r *run, a *graph.Action) bool {
-	if a.Operation == "migrate_to" {
-		// Do not begin a migration from a node that is being fenced. A storage fencing waits for migrations to end, but
-		// only if they began before the fence device started. It would therefore not wait for a new migration. For a
-		// migration from a guest, also check RouterNode, which is the guest's host.
-		return t.fencer.mayTakeDown(a.Attr("CRM_meta_migrate_target")) || t.fencer.takesDown(a.OnNode) || t.fencer.takesDown(a.RouterNode)
-	}
-	if a.Operation != "start" && a.Operation != "promote" && a.Operation != "migrate_from" {
+	if !slices.Contains([]string{"start", "promote", "migrate_to", "migrate_from"}, a.Operation) {
 		return false
 	}
-	if t.fencer.mayTakeDown(a.OnNode) {
+	if slices.ContainsFunc([]string{a.OnNode, a.Attr("CRM_meta_migrate_target")}, t.fencer.takesDown) {
 		return true
 	}
-	if !a.OfConnection() {
+	if !a.OfConnection() || a.Operation == "migrate_to" {
 		return false
 	}
 	name := a.Primitive.ID
-	if t.fencer.mayTakeDown(name) {
-		return true
-	}
-	if _, failed := t.Fences.Pause(t.Now.Mono, "off", name); failed > 0 {
-		// Fencing of the remote node has failed. Allow the attempt to connect, because the node might have become
-		// reachable again.
-		return false
+	if _, failed := t.Fences.Pause(t.Now.Mono, "off", name); failed > 0 || t.fencer.takesDown(name) {
+		return t.fencer.takesDown(name) // After a failed fencing, the node may have become reachable again.
 	}
 	for id, f := range r.actions {
 		if f.Kind == graph.CrmEvent && f.Operation == "stonith" && f.OnNode == name && len(f.Downed) > 0 &&

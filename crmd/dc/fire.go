@@ -5,7 +5,6 @@ package dc
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"time"
 
@@ -16,7 +15,6 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/lrmd"
-	"github.com/quorate/quorate/lrmd/certificate"
 	"github.com/quorate/quorate/pengine/replan"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
@@ -85,48 +83,14 @@ func (t *transitions) isWithdrawnPromotion(r *run, a *graph.Action) bool {
 	return score <= -status.Infinity
 }
 
+// invoke sends an action to its node, at once or when the roll call has room for it.
 func (t *transitions) invoke(a *graph.Action, key string) {
 	n := nodeOf(t.Cluster, a)
 	if n == nil || !n.Online() {
 		t.abandonAction(a, "the node's controller is not online")
 		return
 	}
-	paired := withTargetLastKey(t.Cluster, withMigrateToKey(t.Cluster, *a))
-	certified := t.certifier.withCertificate(withFencedMark(t.Cluster, paired))
-	if err := checkCertificate(&certified, key); err != nil {
-		t.Log(step.Error, "certificate refused", "key", a.OperationKey, "error", err.Error())
-		t.abandonAction(a, err.Error())
-		return
-	}
-	order := &wire.Invoke{To: n.ID, Key: key, Action: certified}
-	t.NoteMigrationOrder(order) // Any storage fencing must wait for this migration from now on.
-	t.Send(&wire.Message{Invoke: order})
-}
-
-// withFencedMark adds [history.FencedParam] to an action that starts the connection to a remote node, if the CIB
-// shows that remote node as fenced. It returns any other action unchanged.
-func withFencedMark(c *view.Cluster, a graph.Action) graph.Action {
-	if !a.OfConnection() || a.Operation != "start" {
-		return a
-	}
-	state := c.NodeState(a.Primitive.ID)
-	if at := document.Get(state, "node_fenced"); at != "" && at != "0" && document.Get(state, "in_ccm") != "true" {
-		a.Attributes = append(slices.Clip(a.Attributes), graph.Attr{Name: history.FencedParam, Value: "true"})
-	}
-	return a
-}
-
-// checkCertificate returns an error if an action's certificate shows that the action is unsafe. The target node
-// checks the certificate again.
-func checkCertificate(a *graph.Action, key string) error {
-	if !a.NeedsCertificate() {
-		return nil
-	}
-	op := history.Operation(a, key)
-	// Skip the check that the certificate has evidence for every node. Only the node that runs the action can do that
-	// check.
-	op.Params[certificate.RivalsParam] = ""
-	return certificate.Check(op)
+	t.claims.submit(&wire.Invoke{To: n.ID, Key: key, Action: withTargetLastKey(t.Cluster, withMigrateToKey(t.Cluster, *a))})
 }
 
 // fireShutdown tells a node to leave the cluster. The node's resources have already stopped at this point. The action

@@ -26,8 +26,9 @@ type run struct {
 	prio    map[int]int
 	flights map[int]*runningAction
 	results map[int]event
-	inputs  map[int][]graph.Input // the inputs of each pseudo event
-	guests  []*graph.Action       // pseudo events that fence a guest node and are not complete yet
+
+	prerequisites map[int][]graph.Input // the inputs of each action
+	guests        []*graph.Action       // pseudo events that fence a guest node and are not complete yet
 	// unseenDown lists the guest nodes that were marked as down after the latest scheduler run began.
 	unseenDown []string
 	aborted    string

@@ -15,35 +15,19 @@ import (
 
 // Each method in this file passes an event to the one component of the DC that handles it.
 
-// Down is called once a fenced node is confirmed to run no resources.
-func (d *Controller) Down(n *peer.Node, e fencing.Event) {
-	d.fencer.confirmDown(n, e)
+// OnFenceRequest queues a fencing that a client has requested.
+func (d *Controller) OnFenceRequest(req fencing.Request) {
+	d.fencer.onRequest(req)
 }
 
-// OnFenceManual handles an operator's confirmation that a node is down.
-func (d *Controller) OnFenceManual(msg *wire.FenceManual) {
-	d.fencer.onFenceManual(msg)
-}
-
-// OnFenceRan handles the result of running a fence device.
-func (d *Controller) OnFenceRan(a fencing.Answer) {
-	d.fencer.onFenceRan(a)
-}
-
-// OnFenceRequest starts a fencing that a client has requested.
-func (d *Controller) OnFenceRequest(msg *wire.FenceRequest) {
-	d.fencer.onFenceRequest(msg)
+// OnFenceStatus handles a runner's announcement about its job.
+func (d *Controller) OnFenceStatus(s fencing.Status) {
+	d.fencer.onStatus(s)
 }
 
 // OnFenced handles a finished fencing operation.
 func (d *Controller) OnFenced(e fencing.Event) {
 	d.fencer.onFenced(e)
-}
-
-// ReconcileFencing updates the fencing operations from the members' election votes. Each vote
-// lists the fence agents that are running on the voter's node or have just succeeded there.
-func (d *Controller) ReconcileFencing() {
-	d.fencer.reconcile()
 }
 
 // OfferNewcomers invites the members that have not joined.

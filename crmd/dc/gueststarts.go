@@ -19,7 +19,7 @@ import (
 
 // guestsWhere returns the guest nodes that satisfy a condition.
 func (t *transitions) guestsWhere(matches func(*status.Node) bool) []*status.Node {
-	c := t.certifier.clusterState()
+	c := t.unpacked.cluster()
 	if c == nil {
 		return nil
 	}

@@ -28,7 +28,7 @@ func (f *fencer) raceDelay(target string) time.Duration {
 		case n == nil:
 		case p.Ring:
 			race.Ours = append(race.Ours, n)
-		case !f.Record(p).ExpectedDown():
+		case !f.IsExpectedDown(p):
 			race.Theirs = append(race.Theirs, n)
 		}
 	}

@@ -75,22 +75,20 @@ func (s *nodeStates) syncQuorum() {
 		return
 	}
 	s.Log(step.Info, "quorum changed", "have_quorum", have)
-	s.writer.mergeInto("have-quorum", "/cib", document.New("cib", "have-quorum", have))
+	s.writer.mergeIntoRoot("have-quorum", document.New("cib", "have-quorum", have), nil)
 	s.transitions.invalidate("quorum changed")
 	if s.Quorum.Quorate {
 		s.awaitStartingControllers()
 	}
 }
 
-// awaitStartingControllers starts a grace period for each node that is in the ring without a controller. Call it when
-// the partition gains quorum.
-//
-// A node without a controller might have just rebooted after being fenced. The CIB can still hold the node's old
-// operation history, because a DC does not record a fencing while it has no quorum. During the grace period, the
-// node's controller can start and replace the old history before the DC acts on that history.
+// awaitStartingControllers starts a grace period for each ring member without a controller. That controller may have crashed
+// just before this one started, or its machine may just have rebooted.
 func (s *nodeStates) awaitStartingControllers() {
 	for _, n := range s.Peers.All() {
-		s.Record(n).GrantGrace(s.Now.Mono)
+		if n.Ring && !n.Online() && !n.HasVanished {
+			n.BeginGrace(s.Now.Mono)
+		}
 	}
 }
 

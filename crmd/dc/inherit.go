@@ -101,7 +101,7 @@ func (t *transitions) actionOf(state, resource, record *etree.Element) *graph.Ac
 			a.Attributes = append(a.Attributes, graph.Attr{Name: "CRM_meta_" + name, Value: node})
 		}
 	}
-	if c := t.certifier.clusterState(); c != nil {
+	if c := t.unpacked.cluster(); c != nil {
 		if r := c.FindResource(status.StripInstance(rsc), status.MatchBasename); r != nil {
 			meta := c.OpMeta(r, c.FindNode(a.OnNode), a.Operation, 0, r.Operation(a.Operation, 0, true))
 			a.Attributes = append(a.Attributes,

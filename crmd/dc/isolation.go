@@ -23,11 +23,11 @@ func isolationWaitLeft(v *view.Cluster) time.Duration {
 		return 0
 	}
 	var left time.Duration
-	for _, r := range v.Nodes.All() {
-		if !r.Isolated.Set || v.Now.Mono-r.Isolated.At >= v.Cfg.IsolationLimit {
+	for _, n := range v.Peers.All() {
+		if !n.Isolated.Set || v.Now.Mono-n.Isolated.At >= v.Cfg.IsolationLimit {
 			continue
 		}
-		left = max(left, r.Isolated.At+stopTime(v, v.NodeState(r.ID))-v.Now.Mono)
+		left = max(left, n.Isolated.At+stopTime(v, v.NodeState(n.UUID()))-v.Now.Mono)
 	}
 	return left
 }
@@ -71,8 +71,8 @@ const stopOverhead = 40 * time.Millisecond
 // period.
 func graceLeft(v *view.Cluster) time.Duration {
 	var left time.Duration
-	for _, r := range v.Nodes.All() {
-		left = max(left, r.GraceLeft(v.Now.Mono, v.Cfg.Grace))
+	for _, n := range v.Peers.All() {
+		left = max(left, v.GraceLeft(n))
 	}
 	return left
 }

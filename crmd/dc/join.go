@@ -12,10 +12,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fsa"
 	"github.com/quorate/quorate/crmd/history"
-	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
 )
@@ -49,13 +49,7 @@ func (j *joins) offerNewcomers() {
 		// Cancel the scheduler run in progress, because its input lacks the new members.
 		j.transitions.invalidate("new members have to join")
 	}
-	for _, m := range to {
-		// A fenced node that returns without a reboot may still run its resources. Do not start those resources on
-		// other nodes until the node has reported which resources it runs.
-		if n := j.Peers.ByMember(m); n != nil && j.Record(n).RefutesFencing() {
-			j.transitions.invalidate(n.Name + " was fenced, but has rejoined without rebooting")
-		}
-	}
+
 	id := j.round.Offer(to)
 	j.Log(step.Info, "sent a join offer to members", "join_id", id, "members", len(to))
 	j.Send(&wire.Message{Offer: &wire.Offer{JoinID: id, To: to, Settled: j.transitions.hasComputed()}})
@@ -146,28 +140,21 @@ func whyIncompatible(featureSet string) string {
 // refuses the writes, the join is retried later.
 func (j *joins) onJoinConfirm(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfirm) {
 	joins := func() bool { return j.round.Phase(from) == join.Finalized && j.round.JoinID(from) == msg.JoinID }
-	if msg.Written && j.round.Phase(from) == join.Confirmed && !j.hasHistory(n, msg.LRM) && j.takeReport(from) != nil {
-		// The member has written its operation history, but the DC has also written an older copy of that history
-		// on the member's behalf. The DC's copy might have overwritten the newer history, so the member must join
-		// again.
-		j.round.Remove(from)
-		j.offerNewcomers()
-		return
-	}
+
 	if !joins() || j.registering[from] == msg.JoinID {
 		return
 	}
 	if !msg.Written && !j.hasHistory(n, msg.LRM) {
 		j.Log(step.Info, "asking a member to write its resource history to the CIB", "node", n.Name, "join_id", msg.JoinID)
 		j.Send(&wire.Message{JoinAck: &wire.JoinAck{JoinID: msg.JoinID, To: from, OK: true, Write: true}})
-		j.unwritten[from] = msg
+
 		return
 	}
-	delete(j.unwritten, from)
+
 	if v, ok := parseVersion(msg.Version); ok {
 		j.writer.requireVersion(v)
 	}
-	j.recorded[from], j.registering[from] = msg.JoinID, msg.JoinID
+	j.registering[from] = msg.JoinID
 	j.register(n, msg.Shutdown, func(err error) {
 		if j.registering[from] == msg.JoinID {
 			delete(j.registering, from)
@@ -187,7 +174,7 @@ func (j *joins) register(n *peer.Node, leaves bool, then func(error)) {
 	b := &batch{then: then}
 	all := b.add()
 	j.addNode(n, b)
-	if j.Record(n).Attributes.Stale || hasAttributesOfEarlierBoot(j.Cluster, n) {
+	if j.states.lifeOf(n).isStale || hasAttributesOfEarlierBoot(j.Cluster, n) {
 		gone := b.add()
 		j.states.eraseAttributes(n, func(err error) { gone(cib.Version{}, err) })
 	} else if !leaves && j.Seen.Attr(n.UUID(), "shutdown") != "" {
@@ -215,10 +202,10 @@ func (j *joins) admit(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfi
 	j.advanceState()
 }
 
-// restoreUnfencing rewrites the attributes that record a member's unfencing if the CIB has lost them. It does
-// nothing if the DC knows that the member was fenced from storage after that unfencing.
+// restoreUnfencing rewrites the attributes that record a member's unfencing if the CIB has lost them. That
+// gives the member no disks, and it asks its devices whether it still has them.
 func (j *joins) restoreUnfencing(n *peer.Node, u *wire.Unfencing) {
-	if u != nil && j.Seen.Attr(n.UUID(), nodes.UnfencedAttr) == "" && !j.Record(n).AwaitsUnfencing {
+	if u != nil && j.Seen.Attr(n.UUID(), view.UnfencedAttr) == "" {
 		for _, up := range unfencingAttrs(n.Name, *u) {
 			j.writer.setAttr(up, nil)
 		}
@@ -258,4 +245,50 @@ func (j *joins) rejoinAll() {
 		j.round.Remove(m)
 	}
 	j.offerNewcomers()
+}
+
+// hungControllerLimit is how long the service manager lets a controller hang before restarting it.
+const hungControllerLimit = 20 * time.Second
+
+// onJoinTimeout gives each member that has not completed its join a last deadline. The extra time lets the service manager restart
+// a hung controller, and the ring form again.
+func (j *joins) onJoinTimeout() {
+	for _, m := range j.pendingJoins(join.Welcomed, join.Integrated, join.Finalized) {
+		n := j.Peers.ByMember(m)
+		if _, isLate := j.late[m]; !isLate {
+			j.late[m] = j.Now.Mono + hungControllerLimit + j.Timeouts.Reform()
+			j.Log(step.Warn, "a member has not joined in time", "node", n.Name, "phase", j.round.Phase(m).String())
+		}
+		if !j.hasFailedToJoin(m) {
+			continue
+		}
+		j.Log(step.Error, "treating a node as failed because its controller has not joined in time", "node", n.Name)
+		if j.Seen.Attr(n.UUID(), "shutdown") != "" {
+			// The scheduler does not fence a node that is shutting down. The node repeats its request if it joins later.
+			j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: "shutdown", Delete: true}, nil)
+		}
+	}
+	if !j.joinsSettled() {
+		j.Emit(step.SetTimer{Name: timerJoin, At: j.Now.Mono + joinRetryInterval})
+	}
+	j.states.syncNodeStates()
+	j.advanceState()
+}
+
+// recoverErasedHistories makes a member join again if the history that it reported has been erased from the CIB. This
+// can happen to a node that was fenced from storage but kept running: the node may rejoin before the DC's deletion of
+// its history reaches the CIB.
+func (j *joins) recoverErasedHistories(diffs []view.Difference) {
+	for _, diff := range diffs {
+		n := j.Peers.ByUUID(diff.UUID)
+		if len(diff.GoneOps) == 0 || n == nil || !n.Online() || j.HasHistory(diff.UUID) {
+			continue
+		}
+		if phase := j.round.Phase(n.Member); phase == join.Finalized || phase == join.Confirmed {
+			j.Log(step.Info, "asking a member to join again because its resource history was erased", "node", n.Name)
+			j.round.Remove(n.Member)
+			j.transitions.invalidate("the history of " + n.Name + " was erased")
+			j.offerNewcomers()
+		}
+	}
 }

@@ -5,91 +5,40 @@ package dc
 
 import (
 	"slices"
+	"strings"
 	"time"
 
-	"github.com/beevik/etree"
-
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/internal/nodes"
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/view"
-	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
 )
 
 // The joins type runs the join protocol, which admits the controllers in the process group as cluster members.
 type joins struct {
 	*view.Cluster
-	states      joinStates
-	transitions joinTransitions
-	writer      joinWriter
+	states      *nodeStates
+	transitions *transitions
+	writer      *writer
 
 	round       *join.Round
-	late        map[messaging.MemberID]lateMember        // members that have not joined in time
-	features    map[messaging.MemberID]string            // the feature set of each member
-	recorded    map[messaging.MemberID]int               // the ID of the last join that saved each member's history
-	registering map[messaging.MemberID]int               // the join ID of each member whose CIB entry is being written
-	unwritten   map[messaging.MemberID]*wire.JoinConfirm // histories that were reported, but are not in the CIB yet
-	onOffer     func()                                   // called after new members were invited
+	late        map[messaging.MemberID]time.Duration // when each member that has not joined in time is declared failed
+	features    map[messaging.MemberID]string        // the feature set of each member
+	registering map[messaging.MemberID]int           // the join ID of each member whose CIB entry is being written
+	onOffer     func()                               // called after new members were invited
 
 	startStates map[messaging.MemberID]*startState // the members' requests that have not been stored yet
-}
-
-// A lateState says how the DC treats a member that has not joined in time.
-type lateState int
-
-const (
-	lateAwaited lateState = iota // the DC still waits for the member
-	lateKnown                    // the DC knows what the member runs, and goes on without it
-	lateFailed                   // the member has missed its deadline, so the scheduler fences it
-)
-
-// A lateMember is the DC's record of a member that has not joined in time.
-type lateMember struct {
-	state    lateState
-	deadline time.Duration
-}
-
-// joinStates lists the methods of [nodeStates] that [joins] calls.
-type joinStates interface {
-	cancelExpiry(n *peer.Node, req *wire.JoinRequest)
-	cancelRemoval(name string)
-	correctNodeIDs() bool
-	eraseAttributes(n *peer.Node, then func(error))
-	syncNodeStates()
-}
-
-// joinTransitions lists the methods of [transitions] that [joins] calls.
-type joinTransitions interface {
-	hasComputed() bool
-	invalidate(why string)
-	isComputing() bool
-	schedule(why string)
-}
-
-// joinWriter lists the methods of the CIB [writer] that [joins] calls.
-type joinWriter interface {
-	deleteStatus(uuid, xpath string, then func(error))
-	requireVersion(v cib.Version)
-	setAttr(up cib.AttrUpdate, then func(cib.Version, error))
-	writeIfDC(uuid, what string, req cib.Request, then func(cib.Version, error))
-	writeStatus(what string, nodeState *etree.Element)
-	removeEntries(what, path string, then func(cib.Version, error))
-	writeThen(what string, req cib.Request, then func(v cib.Version, err error))
-	replaceIfUnchanged(what, path string, e *etree.Element, then func(cib.Version, error))
 }
 
 func newJoins(c *view.Cluster, onOffer func()) *joins {
 	return &joins{
 		Cluster:     c,
 		round:       join.New(0),
-		late:        map[messaging.MemberID]lateMember{},
+		late:        map[messaging.MemberID]time.Duration{},
 		features:    map[messaging.MemberID]string{},
-		recorded:    map[messaging.MemberID]int{},
 		registering: map[messaging.MemberID]int{},
-		unwritten:   map[messaging.MemberID]*wire.JoinConfirm{},
 		onOffer:     onOffer,
 
 		startStates: map[messaging.MemberID]*startState{},
@@ -100,7 +49,7 @@ func newJoins(c *view.Cluster, onOffer func()) *joins {
 // controller keeps dying.
 func (j *joins) isCrashLooping(m messaging.MemberID) bool {
 	n := j.Peers.ByMember(m)
-	return n != nil && j.Record(n).Is(nodes.CrashLooping)
+	return n != nil && j.IsCrashLooping(n)
 }
 
 // electionSettled reports whether the election's outcome is certain. This is true if the election
@@ -119,7 +68,7 @@ func (j *joins) pendingJoins(phases ...join.Phase) []messaging.MemberID {
 	var list []messaging.MemberID
 	for _, p := range phases {
 		for _, m := range j.round.In(p) {
-			if n := j.Peers.ByMember(m); !j.isWaived(m) && (n == nil || !j.Record(n).Is(nodes.Unconfirmed)) {
+			if !j.isWaived(m) {
 				list = append(list, m)
 			}
 		}
@@ -147,24 +96,34 @@ func (j *joins) phase(m messaging.MemberID) join.Phase {
 	return j.round.Phase(m)
 }
 
-// isWaived reports whether the DC has stopped waiting for a member to join. If the DC has
-// declared the member failed, it keeps waiting until the CIB shows that failure. Otherwise the
-// scheduler could run without seeing the failure, and would not fence the member.
+// isWaived reports whether the DC has stopped waiting for a member to join. The roll call keeps that safe. A member that holds
+// nothing is simply left out. For any other, the DC waits until the CIB shows its failure, so that the scheduler fences it.
 func (j *joins) isWaived(m messaging.MemberID) bool {
-	if !j.hasFailedToJoin(m) {
-		return j.late[m].state != lateAwaited
+	n := j.Peers.ByMember(m)
+	if _, isLate := j.late[m]; n == nil || !j.hasFailedToJoin(m) {
+		return n == nil || isLate && j.isIdle(n) || j.isDying(n)
 	}
-	uuid := j.Peers.ByMember(m).UUID()
-	state := j.NodeState(uuid)
-	shown := document.Get(state, "join") == "banned" || document.Get(state, "crmd") == "offline"
-	return shown && j.Seen.Attr(uuid, "shutdown") == ""
+	state := j.NodeState(n.UUID())
+	isShown := document.Get(state, "join") == "banned" || document.Get(state, "crmd") == "offline"
+	return isShown && j.Seen.Attr(n.UUID(), "shutdown") == ""
 }
 
-// hasFailedToJoin reports whether the DC has declared a member failed for missing the join deadline. The result is
-// false once the member has been fenced.
+func (j *joins) isIdle(n *peer.Node) bool {
+	return j.Roll.IsPresent(view.Machine(n)) && j.Roll.IsAccountedFor(view.Machine(n)) && len(j.Roll.Holds(view.Machine(n))) == 0
+}
+
+// isDying reports whether a device has fenced a member's present controller.
+func (j *joins) isDying(n *peer.Node) bool {
+	return slices.ContainsFunc(j.Fences.Jobs(), func(s fencing.Status) bool {
+		return s.Phase == fencing.Acted && s.Process == n.Process && strings.EqualFold(s.Job.Target, n.Name)
+	})
+}
+
+// hasFailedToJoin reports whether a member that may hold resources has missed its last deadline.
 func (j *joins) hasFailedToJoin(m messaging.MemberID) bool {
+	deadline, isLate := j.late[m]
 	n := j.Peers.ByMember(m)
-	return j.late[m].state == lateFailed && n != nil && !j.Record(n).Is(nodes.CutOff, nodes.Fenced)
+	return isLate && j.Now.Mono >= deadline && n != nil && !j.isIdle(n)
 }
 
 // forgetMember drops all state of a member that has left the process group.
@@ -172,8 +131,12 @@ func (j *joins) forgetMember(m messaging.MemberID) {
 	j.round.Remove(m)
 	delete(j.late, m)
 	delete(j.features, m)
-	delete(j.recorded, m)
 	delete(j.registering, m)
-	delete(j.unwritten, m)
 	delete(j.startStates, m)
+}
+
+// isJoining reports whether the DC is waiting for a member to join.
+func (j *joins) isJoining(m messaging.MemberID) bool {
+	p := j.phase(m)
+	return p != join.Confirmed && p != join.Nacked && !j.isWaived(m) && !j.isCrashLooping(m)
 }

@@ -10,13 +10,10 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
-	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -64,28 +61,6 @@ func nodeEntry(uuid, name string) cib.Request {
 	return cib.Request{Op: cib.OpModify, Section: "nodes", CanCreate: true, Data: document.Compact(e)}
 }
 
-// restoreUnfencedNodes adds a cluster node back to the nodes section if its entry is missing and the node is not
-// known to be down. An entry can go missing when an older configuration is loaded, for example. The scheduler
-// ignores the state of a node that has no entry, so it would start the node's resources elsewhere without fencing
-// the node.
-func (s *nodeStates) restoreUnfencedNodes() {
-	if !s.Options.Bool("stonith-enabled") {
-		return
-	}
-	listed := document.Section(s.Root, "nodes")
-	for state := range document.Children(document.Section(s.Root, "status"), "node_state") {
-		uuid, name := document.ID(state), document.Get(state, "uname")
-		isListed := document.ChildWith(listed, "node", "id", uuid) != nil || attrs.NodeID(s.Root, name) != uuid
-		if isListed || s.removing[name] != "" || value.True(document.Get(state, "remote_node")) {
-			continue
-		}
-		if s.MayRunAsMember(uuid) {
-			s.Log(step.Warn, "adding a node back to the nodes section of the CIB because it may still run resources", "node", name)
-			s.writer.write("node "+name, nodeEntry(uuid, name))
-		}
-	}
-}
-
 // restoreMembers rewrites each member's node entry, feature set and boot ID if the CIB has lost them.
 func (j *joins) restoreMembers() {
 	nodes := document.Section(j.Root, "nodes")
@@ -122,7 +97,7 @@ func (j *joins) syncMemberAttrs(m messaging.MemberID, n *peer.Node) {
 	if j.Seen.Attr(n.UUID(), "#feature-set") != j.features[m] {
 		j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: "#feature-set", Value: j.features[m]}, nil)
 	}
-	if boot := j.Record(n).LastBoot(); boot != "" && j.Seen.Attr(n.UUID(), nodes.BootIDAttr) != boot {
-		j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: nodes.BootIDAttr, Value: boot}, nil)
+	if boot := n.BootID; boot != "" && j.Seen.Attr(n.UUID(), cib.AttrBootID) != boot {
+		j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: cib.AttrBootID, Value: boot}, nil)
 	}
 }

@@ -11,8 +11,11 @@ import (
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
-	"github.com/quorate/quorate/transition/graph"
+	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/lrmd/hold"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // OnOutage records in the status section which daemons a node reports as unusable.
@@ -33,23 +36,9 @@ func (d *Controller) OnOutage(n *peer.Node, o *wire.Outage) {
 	d.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: crmd.AttrUnusableDaemons, Value: o.Daemons, Delete: o.Daemons == ""}, nil)
 }
 
-// AwaitsActionOn reports whether a node is running a resource action of the current transition.
-func (d *Controller) AwaitsActionOn(n *peer.Node) bool {
-	r := d.transitions.run
-	if r == nil {
-		return false
-	}
-	for _, f := range r.flights { // any order: one match is enough
-		if f.action.Kind == graph.RscOp && nodeOf(d.Cluster, f.action) == n {
-			return true
-		}
-	}
-	return false
-}
-
 // hasUsableNode reports whether any online node has a working executor and CIB daemon.
 func (d *Controller) hasUsableNode() bool {
-	return slices.ContainsFunc(d.Peers.All(), func(n *peer.Node) bool { return n.Online() && !d.Record(n).VitalOutage })
+	return slices.ContainsFunc(d.Peers.All(), func(n *peer.Node) bool { return n.Online() && !n.VitalOutage })
 }
 
 // EndsSchedulerRun reports whether the expiry of a timer means that the scheduler has not answered in time.
@@ -58,11 +47,30 @@ func (d *Controller) EndsSchedulerRun(timer string) bool {
 }
 
 // IsFencing reports whether this DC is waiting for a fence device.
-func (d *Controller) IsFencing() bool { return d.fencer.coordinator.Running() }
+func (d *Controller) IsFencing() bool { return len(d.fencer.operations) > 0 }
 
 // IsNotifying reports whether the current transition owes notifications for actions that have already begun. Another
 // DC would not send them.
 func (d *Controller) IsNotifying() bool {
 	r := d.transitions.run
 	return r != nil && r.ledger.OwesNotifications()
+}
+
+// HelplessChanged handles a node that has become unable to manage its resources, or able again. Such a node counts as lost.
+func (d *Controller) HelplessChanged(n *peer.Node) {
+	d.states.syncNodeStates()
+	d.transitions.failActionsOn(n)
+	d.transitions.invalidate("the daemons of " + n.Name + " have failed or recovered")
+}
+
+// holdsManaged reports whether a node holds a resource that the cluster would recover after its fencing.
+func (s *nodeStates) holdsManaged(n *peer.Node) bool {
+	c := s.Configuration()
+	if node := c.FindNode(n.Name); node != nil && value.True(node.Attrs["maintenance"]) || value.True(s.Seen.Attr(n.UUID(), "maintenance")) {
+		return false
+	}
+	return !s.Options.Bool("maintenance-mode") && slices.ContainsFunc(s.Roll.Holds(view.Machine(n)), func(h hold.Hold) bool {
+		r := c.FindResource(status.StripInstance(h.Resource), status.MatchBasename)
+		return r == nil && s.Options.Bool("stop-orphan-resources") || r != nil && r.Is(status.Managed)
+	})
 }

@@ -67,14 +67,6 @@ func finishedMigrations(c *view.Cluster, target, resource string) []string {
 	return keys
 }
 
-// hasMigrateFrom reports whether the target of a migration has recorded the migrate_from operation for that migration.
-// The argument "to" is the source's migrate_to record. If the result is true, the target's history is newer than the
-// migrate_to, regardless of the timestamps.
-func (s *nodeStates) hasMigrateFrom(m migration, to *etree.Element) bool {
-	from := migrateFromRecord(historyByName(s.Cluster, m.target, m.resource))
-	return status.NamesMigration(from, document.Get(to, "transition-key"))
-}
-
 // migrateToRecord returns the migrate_to record of an <lrm_resource> element, or nil.
 func migrateToRecord(records *etree.Element) *etree.Element {
 	return document.ChildWith(records, "lrm_rsc_op", "operation", "migrate_to")

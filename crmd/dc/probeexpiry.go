@@ -62,7 +62,7 @@ func (t *transitions) withProbeArrivals(root *etree.Element) *etree.Element {
 // timestamp in the probe's record is older than failure-timeout, but the result arrived less than failure-timeout
 // ago. The argument "age" is the time that has passed since the result arrived.
 func (t *transitions) expiredEarly(p failedProbe, age time.Duration) bool {
-	records, c := p.recordsIn(t.Root), t.certifier.clusterState()
+	records, c := p.recordsIn(t.Root), t.unpacked.cluster()
 	if len(records) == 0 || c == nil {
 		return false
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/internal/roll"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/pengine/status"
@@ -35,14 +36,10 @@ func (s *nodeStates) syncRemoteEntries() {
 		if s.removing[name] != "" {
 			continue
 		}
-		if kind == "remote" || isInUse && kind != "container" {
-			// Update the cut-off attribute first, because a temporary node entry is not deleted while it has that
-			// attribute.
-			s.syncRemoteCutOff(name)
-		}
+
 		switch {
 		case isInUse:
-			if kind == "container" || !s.DefinesRemote(name) && s.IsRemoteIdle(name) {
+			if kind == "container" || !s.DefinesRemote(name) && s.IsRemoteIdle(name) && len(s.Roll.Holds(roll.Remote(name))) == 0 {
 				s.unmarkRemote(name)
 			}
 		case kind == "remote" && s.Options.Bool("stonith-enabled") && !s.IsRemoteIdle(name):

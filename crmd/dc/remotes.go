@@ -39,8 +39,8 @@ func (t *transitions) markGuestsDown() {
 // isDone reports whether an action is done. A pseudo event is done when all of
 // its inputs are done.
 func (r *run) isDone(id int, known map[int]bool) bool {
-	inputs, pseudo := r.inputs[id]
-	if !pseudo {
+	inputs := r.prerequisites[id]
+	if a := r.actions[id]; a == nil || a.Kind != graph.PseudoEvent {
 		return r.ledger.State(id) == replan.Done
 	}
 	if _, seen := known[id]; !seen {

@@ -38,6 +38,7 @@ func (t *transitions) startTransition(g *graph.Graph, reply pengine.Reply, previ
 		BatchLimit: batchLimit(g), NodeLimit: t.nodeLimit(), MigrationLimit: t.Options.Int("migration-limit"),
 	}
 	t.fencer.notePlan(g)
+	t.claims.notePlan()
 	t.starts = plannedStartsOf(g)
 	replan.ShutDownAfterProbes(g)
 	previous = t.adoptPendingOps(previous)
@@ -99,15 +100,12 @@ func (t *transitions) shutsDownSelf(g *graph.Graph) bool {
 }
 
 func (r *run) index(g *graph.Graph) {
-	r.actions, r.prio, r.inputs = map[int]*graph.Action{}, map[int]int{}, map[int][]graph.Input{}
+	r.actions, r.prio, r.prerequisites = map[int]*graph.Action{}, map[int]int{}, map[int][]graph.Input{}
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
-			r.actions[a.ID], r.prio[a.ID] = a, s.Priority
-			if a.Kind == graph.PseudoEvent {
-				r.inputs[a.ID] = s.Inputs
-				if a.Operation == "stonith" {
-					r.guests = append(r.guests, a)
-				}
+			r.actions[a.ID], r.prio[a.ID], r.prerequisites[a.ID] = a, s.Priority, s.Inputs
+			if a.Kind == graph.PseudoEvent && a.Operation == "stonith" {
+				r.guests = append(r.guests, a)
 			}
 		}
 	}
@@ -184,7 +182,7 @@ func (t *transitions) onTransitionDone(r *run, done transition.Done) {
 		r.id, done.Completed, done.Pending, done.Fired, done.Skipped, done.Incomplete, r.source, done.Status), "why", done.Why)
 	t.Emit(step.RunEnded{Done: done, Took: t.Now.Mono - r.began})
 	t.run = nil
-	t.certifier.dropCache()
+	t.unpacked.drop()
 	t.reprobes.store()
 	if done.Follow == transition.FollowRestart && t.deferred == 0 {
 		t.schedule(done.Why)
@@ -220,7 +218,7 @@ func (t *transitions) releaseSelf() {
 // A DC that is shutting down does not wait for the actions of such a member, and leaves them to the next DC. Waiting
 // could block the shutdown forever, because in maintenance mode the member's outage can last indefinitely.
 func (t *transitions) cannotAct(n *peer.Node) bool {
-	return n != nil && n.ID != t.Cfg.Self && n.Online() && t.Record(n).VitalOutage
+	return n != nil && n.ID != t.Cfg.Self && n.Online() && n.VitalOutage
 }
 
 // releaseSelfIfStalled lets the DC's own node exit if its shutdown is waiting only for actions on members whose
@@ -255,9 +253,7 @@ func (t *transitions) failActionsOn(n *peer.Node) {
 			t.confirm(id, false, false, false)
 		case inFlight:
 			t.Log(step.Warn, "a node left the cluster while it was running an action", "key", a.OperationKey, "node", n.Name)
-			if a.Operation == "migrate_to" && a.Primitive != nil {
-				t.states.noteInterruptedMigration(a.Primitive.ID, a.OnNodeUUID, a.Attr("CRM_meta_migrate_target"))
-			}
+
 			t.confirm(id, true, false, true)
 		default:
 			t.confirm(id, true, false, true)

@@ -160,6 +160,7 @@ func (t *transitions) recheck() {
 	isEventDue := !t.recheckBy.IsZero() && !t.Now.Wall.Before(t.recheckBy)
 	switch isPeriodOver := t.recheckAt > 0 && t.Now.Mono >= t.recheckAt; {
 	case isEventDue || isPeriodOver && t.run == nil:
+		t.ForgetConfiguration() // A date rule may have changed a limit.
 		t.schedule("cluster recheck interval passed")
 	case isPeriodOver:
 		t.setRecheckTimer()

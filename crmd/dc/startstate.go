@@ -4,6 +4,10 @@
 package dc
 
 import (
+	"slices"
+
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
@@ -59,4 +63,29 @@ func (j *joins) storeStandby(m messaging.MemberID, n *peer.Node, wanted string) 
 			delete(j.startStates, m)
 		}
 	})
+}
+
+// withStandby returns a copy of the CIB in which the given nodes are in standby. It sets a transient attribute, which
+// overrides any permanent one. The live CIB is not changed, so a change of DC cannot leave a node in standby.
+func withStandby(root *etree.Element, members []*peer.Node) *etree.Element {
+	root = document.Clone(root)
+	for _, n := range members {
+		state := document.ChildWith(document.Section(root, "status"), "node_state", "id", n.UUID())
+		if state == nil {
+			continue
+		}
+		id := "start-state-" + n.UUID()
+		attrs := document.Child(state, "transient_attributes")
+		if attrs == nil {
+			attrs = document.Add(state, "transient_attributes", "id", n.UUID())
+		}
+		for _, pair := range slices.Collect(document.All(attrs, "nvpair")) {
+			if document.Get(pair, "name") == "standby" {
+				pair.Parent().RemoveChild(pair)
+			}
+		}
+		set := document.Add(attrs, "instance_attributes", "id", id)
+		document.Add(set, "nvpair", "id", id+"-standby", "name", "standby", "value", "true")
+	}
+	return root
 }

@@ -7,98 +7,96 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
+	"time"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// desiredState returns the attributes that a node's node_state should have.
+// desiredState returns the attributes that a node's node_state should have. The scheduler fences a node that is expected to be a
+// member and has no controller. It treats any other ring member without a controller as pending, and waits for it.
 func (s *nodeStates) desiredState(n *peer.Node) [][2]string {
-	if n.ID == s.Cfg.Self {
-		return append(s.membershipOf(n), [2]string{stampAttr, s.stamp()})
-	}
-	return s.membershipOf(n)
-}
-
-// membershipOf returns the attributes of a node_state that describe the node's membership.
-func (s *nodeStates) membershipOf(n *peer.Node) [][2]string {
-	attrs := [][2]string{{"in_ccm", "false"}, {"crmd", "offline"}, {"join", "down"}}
-	switch s.presence(n) {
-	case presenceActual:
-	case presenceDown:
-		return append(attrs, [2]string{"expected", "down"})
-	case presenceLost:
-		attrs[0][1] = "true"
-		return append(attrs, [2]string{"expected", "member"})
-	}
-	if n.Ring {
-		attrs[0][1] = "true"
-	}
-	if n.Online() && !s.Record(n).Is(nodes.CrashLooping) {
-		attrs[1][1] = "online"
+	inRing, controller, phase, expected := strconv.FormatBool(n.Ring), "offline", "down", ""
+	isOverdue := s.UsesFencing() && n.Missing.Set && s.Now.Mono >= n.Missing.At+s.pendingLimit()
+	switch isAccountedFor := s.Roll.IsAccountedFor(view.Machine(n)); {
+	case s.IsCrashLooping(n), n.Online() && n.IsHelpless && s.holdsManaged(n):
+		expected = "member"
+	case n.Online():
+		controller = "online"
 		switch s.joins.phase(n.Member) {
 		case join.Confirmed:
-			attrs[2][1] = "member"
-			if s.Record(n).Is(nodes.Stopping) {
-				return attrs // The node itself sets expected=down.
+			if phase = "member"; !n.IsStopping { // A node that is stopping sets expected=down itself.
+				expected = "member"
 			}
-			return append(attrs, [2]string{"expected", "member"})
 		case join.Nacked:
-			attrs[2][1] = "banned"
+			phase = "banned"
 		case join.Welcomed, join.Integrated, join.Finalized:
-			attrs[2][1] = "pending"
+			phase = "pending"
+		case join.None:
 		}
-	} else if s.isExpectedDown(n) {
-		attrs = append(attrs, [2]string{"expected", "down"})
-	} else if s.wasLost(n) {
-		attrs = append(attrs, [2]string{"expected", "member"})
+	case s.IsExpectedDown(n):
+		if expected = "down"; s.UsesFencing() && (isOverdue || s.Roll.IsDown(view.Machine(n))) {
+			inRing = "false"
+		}
+	case s.ReportWaitLeft() > 0 || isAccountedFor:
+	case s.UsesFencing() && s.MayRunResources() && (!n.Ring || isOverdue || n.HasVanished):
+		expected = "member"
+	case n.HasVanished && document.Get(s.NodeState(n.UUID()), "expected") != "down":
+		expected = "member"
+	}
+	attrs := [][2]string{{"in_ccm", inRing}, {"crmd", controller}, {"join", phase}}
+	if expected != "" {
+		attrs = append(attrs, [2]string{"expected", expected})
 	}
 	return attrs
 }
 
-// isExpectedDown reports whether the DC may mark a node as intentionally down in the CIB. If the node has shut down and
-// left its resources running, the DC may mark it only while the CIB holds the node's operation history. Without that
-// history, the mark would make the scheduler assume that the resources have stopped.
-func (s *nodeStates) isExpectedDown(n *peer.Node) bool {
-	r := s.Record(n)
-	return r.ExpectedDown() && (!r.Is(nodes.Detached) || s.HasHistory(n.UUID()))
+// pendingLimit returns how long a ring member's controller may take to start. One that never starts must not block the cluster.
+func (s *nodeStates) pendingLimit() time.Duration { return s.Options.Duration("dc-deadtime") }
+
+// setMissingTimer sets the timer for the next node whose controller becomes overdue, or whose crash loop ends.
+func (s *nodeStates) setMissingTimer() {
+	var times []time.Duration
+	for _, n := range s.Peers.All() {
+		if n.Ring && n.Missing.Set && !s.Roll.IsDown(view.Machine(n)) {
+			times = append(times, n.Missing.At+s.pendingLimit())
+		}
+		if n.Online() && s.IsCrashLooping(n) {
+			times = append(times, n.StableAt())
+		}
+	}
+	if times = slices.DeleteFunc(times, func(at time.Duration) bool { return at <= s.Now.Mono }); len(times) > 0 {
+		s.Emit(step.SetTimer{Name: timerMissing, At: slices.Min(times)})
+	}
 }
 
-// wasLost reports whether a node left the ring unexpectedly and is not yet shown as down in the CIB. The DC must
-// set expected=member for such a node, even if the status section has been lost. Otherwise the scheduler would
-// assume that the node had shut down cleanly.
-//
-// The result is also true if a node shut down while its resources were still active, and its node_state has
-// disappeared afterward. The CIB then has no other trace of those resources.
-func (s *nodeStates) wasLost(n *peer.Node) bool {
-	r, state := s.Record(n), s.NodeState(n.UUID())
-	return r.Is(nodes.Lost) && document.Get(state, "expected") != "down" || r.Is(nodes.Detached) && !n.Ring && state == nil
+func (s *nodeStates) writeState(n *peer.Node, attrs [][2]string, origin string) {
+	s.written[n.ID] = fmt.Sprint(attrs)
+	e := document.New("node_state", "id", n.UUID(), "uname", n.Name)
+	for i, a := range attrs {
+		if i == 2 {
+			document.Set(e, "crm-debug-origin", origin)
+		}
+		document.Set(e, a[0], a[1])
+	}
+	s.writer.writeStatus("node state of "+n.Name, e)
 }
 
 // needsState reports whether a node must have an entry in the status section. If a node
 // that is known to be down had no entry, the scheduler would treat it as never seen and
 // would fence it.
 func (s *nodeStates) needsState(n *peer.Node) bool {
-	return n.Ring || (s.isExpectedDown(n) || s.wasLost(n)) && s.isInNodesSection(n.UUID())
+	return n.Ring || (s.IsExpectedDown(n) || n.HasVanished) && s.isInNodesSection(n.UUID())
 }
 
 func (s *nodeStates) isInNodesSection(uuid string) bool {
 	return document.ChildWith(document.Section(s.Root, "nodes"), "node", "id", uuid) != nil
-}
-
-// restoreRemoteStates marks remote nodes as down again after the status section was
-// replaced.
-func (s *nodeStates) restoreRemoteStates() {
-	for _, r := range s.Nodes.All() {
-		if r.Clean() && s.NodeState(r.ID) == nil && s.Remote(r.ID) != "" && s.isInNodesSection(r.ID) {
-			s.writer.writeStatus("state of "+r.ID, view.RemoteState(r.ID, "in_ccm", "false", "absent", "true"))
-		}
-	}
 }
 
 // syncNodeStates updates the node_state attributes that are out of date.
@@ -107,7 +105,7 @@ func (s *nodeStates) syncNodeStates() {
 		return
 	}
 	s.setMissingTimer()
-	s.clearWatchdogs()
+
 	moves := displacedNodes(s.Cluster)
 	for _, n := range s.Peers.All() {
 		state := s.NodeState(n.UUID())
@@ -119,15 +117,7 @@ func (s *nodeStates) syncNodeStates() {
 		if s.written[n.ID] == words || (s.written[n.ID] == "" && hasAttrs(state, attrs)) {
 			continue
 		}
-		s.written[n.ID] = words
-		e := document.New("node_state", "id", n.UUID(), "uname", n.Name)
-		for i, a := range attrs {
-			if i == 2 {
-				document.Set(e, "crm-debug-origin", "do_state_transition")
-			}
-			document.Set(e, a[0], a[1])
-		}
-		s.writer.writeStatus("node state of "+n.Name, e)
+		s.writeState(n, attrs, "do_state_transition")
 	}
 }
 
@@ -152,7 +142,7 @@ func (s *nodeStates) verifyCIB() {
 	}
 	s.dirty = false
 	s.writer.forgetRefusals()
-	clear(s.disarmed)
+
 	for _, n := range s.Peers.All() {
 		if state := s.NodeState(n.UUID()); (state != nil || s.needsState(n)) && !hasAttrs(state, s.desiredState(n)) {
 			delete(s.written, n.ID)
@@ -160,32 +150,27 @@ func (s *nodeStates) verifyCIB() {
 	}
 	if document.Get(s.Root, "dc-uuid") != s.UUID() {
 		s.writeIdentity()
-		// Search for migrations again, because this DC's history deletions had no effect while the CIB named another
-		// DC.
-		s.rescanMigrations()
 	}
-	s.writer.repeatAttrs()
+
 	s.lastQuorum = ""
 	// If node IDs have to be corrected, postpone the remaining checks until the correction has been written.
 	if !s.correctNodeIDs() {
 		s.joins.restoreMembers()
-		s.restoreUnfencedNodes()
+		if s.ReportWaitLeft() == 0 {
+			s.syncAbsentNodes()
+		}
 	}
-	s.restoreRemoteStates()
-	s.recordRemoteFencings()
-	s.recordCutOffs()
+
 	s.syncQuorum()
 	s.syncNodeStates()
 }
 
-// onMissingTimeout stops waiting for controllers that have not started in time.
+// onMissingTimeout stops waiting for controllers that have not started in time, and admits those that have stopped crashing.
 func (s *nodeStates) onMissingTimeout() {
+	s.markDirty()
 	s.syncNodeStates()
-	for _, n := range s.Peers.All() {
-		if _, missing := s.missingSince(n); missing {
-			s.transitions.schedule("the controller of a node has not started in time")
-		}
-	}
+	s.joins.offerNewcomers()
+	s.transitions.schedule("the wait for the controller of a node has ended")
 }
 
 // retryWrites repeats the node state updates and node removals after the CIB has refused a

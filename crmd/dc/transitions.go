@@ -6,17 +6,8 @@ package dc
 import (
 	"time"
 
-	"github.com/beevik/etree"
-
-	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/crmd/internal/nodes"
-	"github.com/quorate/quorate/crmd/join"
-	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
-	"github.com/quorate/quorate/messaging"
-	"github.com/quorate/quorate/pengine/status"
-	"github.com/quorate/quorate/transition/graph"
 )
 
 // The transitions type runs the scheduler and executes its graphs. Only one scheduler run is in progress at a time. If
@@ -24,13 +15,14 @@ import (
 // outdated plan could do harm.
 type transitions struct {
 	*view.Cluster
-	certifier transitionCertifier
-	fencer    transitionFencer
-	joins     transitionJoins
-	reprobes  *reprobes
-	states    transitionStates
-	warnings  transitionWarnings
-	writer    transitionWriter
+	claims   *claims
+	unpacked *unpacked
+	fencer   *fencer
+	joins    *joins
+	reprobes *reprobes
+	states   *nodeStates
+	warnings *warnings
+	writer   *writer
 
 	uuid string // identifies this DC's transitions
 	last int    // the number of the last transition
@@ -60,9 +52,6 @@ type transitions struct {
 	settled    bool // some DC has run the scheduler since the cluster started
 	distrusted bool // at the last check, the DC's CIB was possibly outdated
 	released   bool // this node was told to shut down, so it makes no more decisions
-	// doubtsAbsent is true while absent nodes might be running resources even though the CIB shows those nodes as
-	// down; see takeover.go.
-	doubtsAbsent bool
 
 	progress map[string]time.Duration    // when each node's executor last finished an action, by node name
 	overdue  map[string]bool             // transition keys of inherited operations that timed out
@@ -72,60 +61,6 @@ type transitions struct {
 	backoff  backoff
 
 	failedProbes map[failedProbe]time.Duration // when the result of each recently failed probe arrived
-}
-
-// transitionCertifier lists the methods of the [certifier] that [transitions] calls.
-type transitionCertifier interface {
-	withCertificate(a graph.Action) graph.Action
-	clusterState() *status.Cluster
-	dropCache()
-}
-
-// transitionFencer lists the methods of the [fencer] that [transitions] calls.
-type transitionFencer interface {
-	fireFencing(a *graph.Action)
-	mayTakeDown(target string) bool
-	takesDown(target string) bool
-	notePlan(g *graph.Graph)
-}
-
-// transitionJoins lists the methods of [joins] that [transitions] calls.
-type transitionJoins interface {
-	allOffered() bool
-	unstoredStandbys() (standby []*peer.Node)
-	electionSettled() bool
-	joinsSettled() bool
-	phase(m messaging.MemberID) join.Phase
-}
-
-// transitionStates lists the methods of [nodeStates] that [transitions] calls.
-type transitionStates interface {
-	noteInterruptedMigration(resource, source, target string)
-	markRemoteDown(name string, then func(error))
-	syncRemoteEntries()
-}
-
-// transitionWarnings lists the methods of [warnings] that [transitions] calls.
-type transitionWarnings interface {
-	checkDevices()
-}
-
-// transitionWriter lists the methods of the CIB [writer] that [transitions] calls.
-type transitionWriter interface {
-	isCIBBehind() bool
-	deleteStatus(uuid, xpath string, then func(error))
-	hasRefusals() bool
-	isDeleting(uuid string) bool
-	isErasing(uuid string) bool
-	noteErasuresPlanned()
-	unplannedErasure() nodes.Mark
-	requireVersion(v cib.Version)
-	setAttr(up cib.AttrUpdate, then func(cib.Version, error))
-	waitDeadline() time.Duration
-	whenSeen(v cib.Version, f func())
-	writeStatus(what string, nodeState *etree.Element)
-	writeStatusThen(what string, nodeState *etree.Element, then func(cib.Version, error))
-	isWriting() bool
 }
 
 func newTransitions(c *view.Cluster) *transitions {

@@ -23,8 +23,8 @@ const wasUnmanagedAttr = "was_unmanaged"
 // unmanaged or in maintenance, an administrator can start, stop or promote it by hand on any node.
 type reprobes struct {
 	*view.Cluster
-	certifier transitionCertifier
-	writer    transitionWriter
+	unpacked *unpacked
+	writer   *writer
 
 	// doubted holds, by node UUID, the resources that have been unmanaged since they were last probed or stopped there.
 	// It is nil until it has been read from the CIB.
@@ -110,7 +110,7 @@ func (p *reprobes) findUnmanaged() {
 		p.resources, p.nodes = nil, nil
 		return
 	}
-	c := p.certifier.clusterState()
+	c := p.unpacked.cluster()
 	if c == nil {
 		return
 	}

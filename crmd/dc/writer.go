@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/crmd/internal/nodes"
+	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 )
@@ -21,23 +21,21 @@ type writer struct {
 	required      cib.Version                             // the CIB version that contains all completed writes
 	requiredSince time.Duration                           // when the required version was last raised
 	refused       bool                                    // a status write has failed, and the CIB has not been verified since
-	refusedAttrs  []cib.AttrUpdate                        // see [writer.repeatAttrs]
-	callbacks     []versionCallback
-	deleting      map[string]int // deletions in progress, by node UUID
-	erasing       map[string]int // erasures of a fenced node's history in progress, by node UUID
-	unplanned     nodes.Mark     // see [writer.unplannedErasure]
-	backoff       backoff
-	onEraseFailed func(why string) // called when a fenced node's history could not be erased
+
+	callbacks []versionCallback
+	deleting  map[string]int // deletions in progress, by node UUID
+	erasing   map[string]int // erasures of a fenced node's history in progress, by node UUID
+	unplanned peer.Mark      // see [writer.unplannedErasure]
+	backoff   backoff
 }
 
-func newWriter(c *view.Cluster, onEraseFailed func(why string)) *writer {
+func newWriter(c *view.Cluster) *writer {
 	return &writer{
-		Cluster:       c,
-		inFlight:      map[step.Token]func(cib.Version, error){},
-		deleting:      map[string]int{},
-		erasing:       map[string]int{},
-		backoff:       backoff{},
-		onEraseFailed: onEraseFailed,
+		Cluster:  c,
+		inFlight: map[step.Token]func(cib.Version, error){},
+		deleting: map[string]int{},
+		erasing:  map[string]int{},
+		backoff:  backoff{},
 	}
 }
 

@@ -255,7 +255,7 @@ func (e *Engine) runWriter(ctx context.Context) {
 		for attempt := 0; ; attempt++ {
 			t, v, err := e.write(ctx, eff)
 			outcome := cib.OutcomeOf(err)
-			if isTransient(err) || outcome == cib.OutcomeLater && attempt < maxWriteRetries && !isDurable(eff) {
+			if isTransient(err) || outcome == cib.OutcomeLater && attempt < maxWriteRetries {
 				if attempt == 0 {
 					e.cfg.Log.Warn("the CIB has not accepted a write; retrying", "error", err.Error())
 				}
@@ -264,7 +264,7 @@ func (e *Engine) runWriter(ctx context.Context) {
 				}
 				return
 			}
-			if outcome == cib.OutcomeMade && !isDurable(eff) { // only a nil error proves that a write is stored
+			if outcome == cib.OutcomeMade {
 				err = nil
 			}
 			last.ended = e.cfg.Clock.Now()
@@ -274,13 +274,6 @@ func (e *Engine) runWriter(ctx context.Context) {
 			break
 		}
 	}
-}
-
-// isDurable reports whether an action is a CIB write that must reach the replicas' disks before it succeeds. Such a
-// write is not retried while a disk is full, because that would delay the operation results queued behind it.
-func isDurable(a step.Action) bool {
-	w, ok := a.(step.Write)
-	return ok && w.Durable
 }
 
 func (e *Engine) write(ctx context.Context, eff step.Action) (step.Token, cib.Version, error) {

@@ -11,7 +11,7 @@ import (
 )
 
 // newRequestNumberer returns a function that gives each CIB write a unique request ID, so that the write can be
-// resent safely. The function also sets the flag HeldOnly on each write that does not have to be durable. With
+// resent safely. The function also sets the flag HeldOnly on each write. With
 // that flag, the CIB acknowledges the write as soon as the change is in memory, so slow disks do not delay the
 // recovery of resources.
 func newRequestNumberer() func(step.Action) step.Action {
@@ -21,7 +21,7 @@ func newRequestNumberer() func(step.Action) step.Action {
 		id := run + "-" + strconv.Itoa(n)
 		switch x := a.(type) {
 		case step.Write:
-			x.Req.ID, x.Req.HeldOnly = id, !x.Durable
+			x.Req.ID, x.Req.HeldOnly = id, true
 			return x
 		case step.Attr:
 			x.Up.ID = id

@@ -4,6 +4,8 @@
 package fencing
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"slices"
 	"time"
 
@@ -108,10 +110,13 @@ func (d *Device) IsBarredFor(target string) bool {
 // IsHeuristic reports whether the device only checks a condition and switches nothing.
 func (d *Device) IsHeuristic() bool { return fenceparam.IsHeuristic(d.Agent) }
 
-// MayName reports whether a successful result of the given fencing level could name the device with the given ID. A
-// result normally names the level's first device, but skips heuristics (devices that only check a condition). A result
-// that release 70c3bf3 left in the history names the very first device, even if it is a heuristic.
-func MayName(level []Device, id string) bool {
-	at := slices.IndexFunc(level, func(d Device) bool { return d.ID == id || !d.IsHeuristic() })
-	return at >= 0 && level[at].ID == id
+// Digest identifies a device's agent and parameters.
+func (d *Device) Digest() string {
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q", d.Agent, d.Params)))
+}
+
+// CutsOff reports whether a level has a device that only revokes access to storage or the network. The target may then
+// keep running, because the configuration does not show whether the other devices switch it off.
+func CutsOff(level []Device) bool {
+	return slices.ContainsFunc(level, func(d Device) bool { return d.Unfences })
 }

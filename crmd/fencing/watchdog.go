@@ -26,9 +26,6 @@ const (
 	WatchdogTimeout = "watchdog"
 	// WatchdogNote names the watchdog, or says why there is none.
 	WatchdogNote = "watchdog-note"
-	// WatchdogLease is how long the node may keep feeding its watchdog after the other
-	// nodes last heard from it. The unit is milliseconds.
-	WatchdogLease = "watchdog-lease-ms"
 )
 
 // WatchdogWait returns how long to wait for the watchdog of a lost node, or 0 if watchdog fencing is disabled. Each
@@ -61,7 +58,7 @@ func withWatchdog(list []Device, wait time.Duration) []Device {
 // fencing. The argument "reform" is how long the ring might need to form a new membership.
 //
 // The timeouts cover two phases. First the target stops feeding its watchdog, is reset and
-// leaves the ring. Then the cluster waits for the target's [WatchdogLease] and watchdog
+// leaves the ring. Then the cluster waits for the target's lease and watchdog
 // timeout to expire.
 func WatchdogFor(d Device, wait, reform time.Duration) Device {
 	params := map[string]string{}
@@ -78,12 +75,6 @@ func WatchdogFor(d Device, wait, reform time.Duration) Device {
 func Armed(state *etree.Element) time.Duration {
 	seconds, _ := strconv.ParseUint(document.Get(state, WatchdogTimeout), 10, 31)
 	return time.Duration(seconds) * time.Second
-}
-
-// Lease returns the [WatchdogLease] of a node's state, or 0 if it has none.
-func Lease(state *etree.Element) time.Duration {
-	millis, _ := strconv.ParseUint(document.Get(state, WatchdogLease), 10, 31)
-	return time.Duration(millis) * time.Millisecond
 }
 
 // These constants describe the node_state attribute that names a node's SBD watcher. The attribute is set only if

@@ -57,11 +57,6 @@ const MigrateToKeyParam = "CRM_meta_migrate_to_key"
 // [status.SetTargetLastKey].
 const TargetLastKeyParam = "CRM_meta_target_last_key"
 
-// FencedParam is a parameter of the start action of a remote connection resource. It states that the remote node has
-// been fenced. The DC sets the parameter because the cluster node that runs the start might not see the fencing in its
-// own CIB yet.
-const FencedParam = "CRM_meta_node_fenced"
-
 // Millis parses a duration in milliseconds from a graph. It returns 0 if v is not a
 // number.
 func Millis(v string) time.Duration {

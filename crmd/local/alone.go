@@ -23,7 +23,6 @@ const (
 
 // GroupLost handles the loss of the connection to the messaging daemon. Usually the daemon is only restarting.
 func (l *Node) GroupLost() {
-	l.forgetEchoes()
 	if l.isShuttingDown() {
 		l.Emit(step.SetTimer{Name: timerAlone, At: l.Now.Mono + dcWaitTimeout})
 	}
@@ -34,7 +33,7 @@ func (l *Node) GroupLost() {
 // will consider this node lost, and will start the same resources. The method does nothing if fencing is enabled,
 // if quorum is ignored, or if the cluster is in maintenance mode.
 func (l *Node) onMessagingTimeout() {
-	if l.isConnected() || l.leaving || l.alone || l.Root == nil || !l.anyActive() {
+	if l.IsConnected() || l.leaving || l.alone || l.Root == nil || !l.anyActive() {
 		return
 	}
 	if policy := l.Options.Text("no-quorum-policy"); l.Options.Bool("stonith-enabled") || policy == "ignore" ||
@@ -50,11 +49,8 @@ func (l *Node) onMessagingTimeout() {
 // only once the controller has rejoined the process group and knows the ring's membership. The node continues to stop
 // its resources if it is shutting down, has been fenced, or has an unusable CIB daemon.
 func (l *Node) GroupJoined() {
-	if len(l.shutdown) == 0 && !l.fenced && !l.withdrawing && l.isConnected() {
+	if len(l.shutdown) == 0 && !l.IsFenced && !l.withdrawing && l.IsConnected() {
 		l.alone = false
-	}
-	if l.watchdog.timerSet {
-		l.requestEcho()
 	}
 }
 
@@ -67,7 +63,7 @@ func (l *Node) GroupJoined() {
 // enough votes. The quorum lease has then expired, and the view's members may have formed a ring without this node.
 func (l *Node) QuorumLost() {
 	isSuspended := l.Quorum.Quorum > 0 && l.Quorum.TotalVotes >= l.Quorum.Quorum
-	if l.leaving || l.alone || !l.stopsWithoutQuorum() || !l.anyActive() || l.isQuorumDown() && !isSuspended {
+	if l.leaving || l.alone || !l.stopsWithoutQuorum() || !l.anyActive() || !l.MissesNode() && !isSuspended {
 		return
 	}
 	l.Log(step.Warn, "quorum is lost and fencing is disabled; stopping all resources before other nodes start them")

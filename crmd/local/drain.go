@@ -43,7 +43,6 @@ func (l *Node) Shutdown(t step.Token) {
 func (l *Node) beginShutdown(first bool) {
 	if first {
 		l.startShutdownTimer()
-		l.retractIfDetaching()
 	}
 	switch {
 	case l.mayLeaveBeforeFirstPlan():

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/crmd/internal/selfstop"
-	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/status"
@@ -29,19 +28,16 @@ const (
 )
 
 // findExemptions determines which resources keep running when this node stops its resources without a DC. It
-// interprets the configuration in the same way as the scheduler. While the local CIB daemon is down, the DC tells
-// this node which resources are managed. The DC's information overrides this node's outdated copy of the CIB.
+// interprets the configuration in the same way as the scheduler.
 func (l *Node) findExemptions() {
 	l.exemptions = map[string]exemption{}
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
 	if err != nil {
 		return // no CIB
 	}
-	held := l.HeldResources()
+	held := l.heldResources()
 	unmanaged := l.findUnmanaged(c, l.uuid, l.name, held)
-	for id, managed := range l.reportedManagement() { // any order: each ID occurs once
-		unmanaged[id] = !managed
-	}
+
 	for _, r := range held {
 		switch conf := findConfigured(c, r.ID); {
 		case unmanaged[r.ID]:
@@ -52,36 +48,21 @@ func (l *Node) findExemptions() {
 	}
 }
 
-// reportedManagement maps each resource in the DC's report to whether it is managed. The map is empty if there is no
-// report.
-func (l *Node) reportedManagement() map[string]bool {
-	managed := map[string]bool{}
-	if m := l.management; m != nil {
-		for _, id := range m.Managed {
-			managed[id] = true
-		}
-		for _, id := range m.Unmanaged {
-			managed[id] = false
-		}
-	}
-	return managed
-}
-
-// HeldResources returns the resources that may be active on this node.
-func (l *Node) HeldResources() []wire.HeldResource {
-	var held []wire.HeldResource
+// heldResources returns the resources that may be active on this node.
+func (l *Node) heldResources() []selfstop.Resource {
+	var held []selfstop.Resource
 	for _, id := range l.unprobedResources() {
-		held = append(held, wire.HeldResource{ID: id})
+		held = append(held, selfstop.Resource{ID: id})
 	}
 	for _, r := range l.possiblyActive() {
-		held = append(held, wire.HeldResource{ID: r.ID, Agent: r.Agent})
+		held = append(held, selfstop.Resource{ID: r.ID, Agent: r.Agent})
 	}
 	return held
 }
 
 // findUnmanaged returns the set of a node's resources that the scheduler would not manage. The set can include
 // resources that have been deleted from the configuration.
-func (l *Node) findUnmanaged(c *status.Cluster, uuid, name string, held []wire.HeldResource) map[string]bool {
+func (l *Node) findUnmanaged(c *status.Cluster, uuid, name string, held []selfstop.Resource) map[string]bool {
 	maintenance := l.hasMaintenanceAttr(c, uuid, name)
 	unmanaged := map[string]bool{}
 	host := selfstop.Node{UUID: uuid, Name: name}
@@ -91,7 +72,7 @@ func (l *Node) findUnmanaged(c *status.Cluster, uuid, name string, held []wire.H
 		unmanaged[r.ID] = maintenance || conf != nil && !conf.Is(status.Managed)
 		hasOrphans = hasOrphans || conf == nil
 		if r.Agent != (lrmd.Agent{}) {
-			host.Active = append(host.Active, selfstop.Resource{ID: r.ID, Agent: r.Agent})
+			host.Active = append(host.Active, r)
 		}
 	}
 	if hasOrphans && !maintenance {
@@ -142,7 +123,7 @@ func (l *Node) findPrerequisites(host selfstop.Node) map[string]bool {
 // mustStop reports whether this node must stop the given active resource when it stops its
 // resources without a DC.
 func (l *Node) mustStop(rsc string) bool {
-	if l.fenced || l.withdrawing || l.isShuttingDown() && l.alone {
+	if l.IsFenced || l.withdrawing || l.isShuttingDown() && l.alone {
 		return l.exemptions[rsc] != exemptUnmanaged
 	}
 	return l.exemptions[rsc] == notExempt

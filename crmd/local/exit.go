@@ -4,11 +4,14 @@
 package local
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/devices"
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/fsa"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
@@ -18,19 +21,35 @@ import (
 // This file handles the controller's abnormal exits: after its node was fenced, and after a
 // shutdown that cannot be completed.
 
-// exitAfterFencing ends the controller on a node that has survived its own fencing and has
-// stopped its resources. Normally the controller leaves cleanly, and the other nodes start
-// those resources. If unmanaged resources are still active, the controller exits without
-// leaving the process group, so that the node counts as lost.
-//
-// If this node is the target of a live migration, the node resets itself instead. An exit is not enough in that case,
-// because the migrating resource could still arrive afterward. The next controller would be unaware of that resource,
-// and would let the cluster unfence the node.
-func (l *Node) exitAfterFencing() {
-	if l.awaitsMigration() {
-		l.resetAfterFencing("a resource may still be migrating to this node")
+// ErrFenced is the exit error of a controller that has learned that its own node was fenced.
+var ErrFenced = errors.New("crmd: this node was fenced; it stays out of the cluster until it is started again")
+
+// OnFenced handles the news that the devices of a job have succeeded. If this controller is their target, they have only cut the
+// node off, or have reported a false success. The node then stops all resources and stays out of the cluster, or resets itself
+// if fence-reaction says so.
+func (l *Node) OnFenced(s fencing.Status) {
+	if s.Job.Action == "on" {
 		return
 	}
+	if r := l.remotes[l.Remote(s.Job.Target)]; r != nil {
+		l.detachFenced(r)
+	}
+	if s.Process != l.Boot || s.UsesWatchdog || l.IsFenced || l.leaving {
+		return
+	}
+	l.Log(step.Error, "this node was allegedly just fenced", "by", l.Peers.Get(s.Job.Runner.Node).Name, "for", s.Job.Client)
+	l.IsFenced, l.alone = true, true
+	if l.Options.Text("fence-reaction") == "panic" {
+		l.reset()
+		return
+	}
+	l.Emit(step.SetTimer{Name: timerFenced, At: l.Now.Mono + devices.FencedLimit})
+	l.stopAll()
+}
+
+// exitAfterFencing ends the controller on a node that has survived its fencing and has stopped what it could. If anything is
+// left, such as an unmanaged resource, the controller exits without leaving the group, so that the node counts as lost.
+func (l *Node) exitAfterFencing() {
 	if l.anyActive() {
 		l.halt()
 		return
@@ -55,7 +74,7 @@ func (l *Node) reset() {
 
 // halt ends the controller without leaving the process group, so that the other nodes consider it lost.
 func (l *Node) halt() {
-	l.leaving = true
+	l.setLeaving()
 	l.Emit(step.Exit{Err: ErrFenced})
 	l.Input(fsa.InHalt, "this node was fenced")
 }
@@ -65,7 +84,7 @@ func (l *Node) halt() {
 func (l *Node) abandonShutdown(why string) {
 	l.Log(step.Error, "exiting without completing the shutdown; resources may still be active",
 		"why", why, "waited_for", l.shutdownBlocker())
-	l.leaving = true
+	l.setLeaving()
 	for _, t := range l.shutdown {
 		l.Emit(step.Reply{Token: t, Err: fmt.Errorf("%w: waiting for %s", crmd.ErrNotDrained, l.shutdownBlocker())})
 	}

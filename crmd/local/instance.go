@@ -6,6 +6,7 @@ package local
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/agents/secret"
 	"github.com/quorate/quorate/crmd/history"
@@ -17,10 +18,10 @@ import (
 // underRunningName returns the given action, with the resource ID replaced by the ID under which the clone
 // instance is actually running. The two IDs can differ if the instance was started while its clone was globally
 // unique. Such an instance runs under its long ID, for example "ip:0". Starts, promotions and migrations are
-// returned unchanged, because they need a certificate that contains the resource ID.
+// returned unchanged, because their claim names the resource ID.
 func (l *machine) underRunningName(a *graph.Action) *graph.Action {
-	certified := []string{"start", "promote", "migrate_to", "migrate_from"}
-	if a.Primitive == nil || a.Primitive.LongID == "" || slices.Contains(certified, a.Operation) {
+	claimed := []string{"start", "promote", "migrate_to", "migrate_from"}
+	if a.Primitive == nil || a.Primitive.LongID == "" || slices.Contains(claimed, a.Operation) {
 		return a
 	}
 	active := l.possiblyActive()
@@ -102,3 +103,6 @@ func (l *machine) operationParams(op lrmd.Op) map[string]string {
 	}
 	return c.OpParams(r.Operation(op.Action, 0, true), c.FindNode(l.name))
 }
+
+// metaParam returns the name of the parameter that passes a meta-attribute to an agent.
+func metaParam(name string) string { return "CRM_meta_" + strings.ReplaceAll(name, "-", "_") }

@@ -5,7 +5,6 @@ package local
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -17,18 +16,16 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/lrmd"
-	"github.com/quorate/quorate/lrmd/certificate"
+	"github.com/quorate/quorate/lrmd/hold"
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// invoke executes an action that the DC has ordered.
-func (l *machine) invoke(m *wire.Invoke) {
-	if !l.holdReload(m) {
-		l.invokeNow(m)
-	}
+// invoke executes an action that the DC has ordered. It reports whether the permit has gone to the executor.
+func (l *machine) invoke(m *wire.Invoke, permit hold.Permit) (isSubmitted bool) {
+	return !l.holdReload(m) && l.invokeNow(m, permit)
 }
 
-func (l *machine) invokeNow(m *wire.Invoke) {
+func (l *machine) invokeNow(m *wire.Invoke, permit hold.Permit) (isSubmitted bool) {
 	switch a := l.underRunningName(&m.Action); {
 	case a.Primitive == nil:
 		l.ack(m.Key, "the action does not specify a resource", cib.Version{})
@@ -45,7 +42,7 @@ func (l *machine) invokeNow(m *wire.Invoke) {
 		op := history.Operation(a, m.Key)
 		if l.precedesProbe(op) {
 			l.ack(m.Key, "the resource has to be probed first", cib.Version{})
-			return
+			return false
 		}
 		if l.needsRestart(op) {
 			for _, record := range l.history.Know(op.Resource, op.Agent).RequireRestart() {
@@ -53,20 +50,13 @@ func (l *machine) invokeNow(m *wire.Invoke) {
 			}
 			l.ack(m.Key, "the resource must be restarted instead of reloaded, "+
 				"because the agent's metadata has changed or cannot be read", cib.Version{})
-			return
+			return false
 		}
-		if a.NeedsCertificate() {
-			op.Params[certificate.RivalsParam] = certificate.Rivals(l.otherJoinedNodes())
-		}
-		// The executor checks the action's certificate too. This earlier check writes no operation
-		// record, so a bad certificate does not count as a resource failure.
-		if err := certificate.Check(op); err != nil {
-			l.Log(step.Error, "certificate refused", "key", a.OperationKey, "error", err.Error())
-			l.ack(m.Key, err.Error(), cib.Version{})
-			return
-		}
+		op.Permit = permit
 		l.invokeOp(op)
+		return true
 	}
+	return false
 }
 
 // runsUnseenOp reports whether an operation of the given resource is still running on a remote node, and began before
@@ -76,17 +66,6 @@ func (l *machine) invokeNow(m *wire.Invoke) {
 // scheduler.
 func (l *machine) runsUnseenOp(rsc string) bool {
 	return l.on != 0 && l.lastRequested[rsc] == "" && len(l.runningOps(rsc)) > 0
-}
-
-// otherJoinedNodes lists the other cluster nodes that have ever joined.
-func (l *machine) otherJoinedNodes() []string {
-	var names []string
-	for _, n := range l.Peers.All() {
-		if state := l.NodeState(n.UUID()); n.UUID() != l.uuid && document.Child(state, "lrm") != nil {
-			names = append(names, document.Get(state, "uname"))
-		}
-	}
-	return names
 }
 
 // invokeCancel cancels a recurring operation and removes its record.
@@ -160,7 +139,6 @@ func (l *machine) erase(forget step.ForgetRsc, then func(cib.Version, error)) {
 		running := l.runningOps(rsc)
 		if !slices.ContainsFunc(running, func(op lrmd.Op) bool { return op.UserData == l.lastRequested[rsc] }) {
 			delete(l.lastRequested, rsc)
-			delete(l.recalled, rsc)
 		}
 		req := cib.Request{Op: cib.OpDelete, XPath: view.HistoryPath(l.uuid, rsc)}
 		// Erasing the history does not stop an agent that is still running. The pending record of the agent's
@@ -182,57 +160,9 @@ func (l *machine) invokeOp(op lrmd.Op) {
 		l.lastRequested[op.Resource] = op.UserData
 	}
 	op = l.addressInstance(op)
-	if l.on != 0 && isActivating(op.Action) || l.migratesToRemote(op) {
-		l.recordThenExecute(op)
-		return
-	}
+
 	l.recordPending(op)
 	l.execute(op)
-}
-
-// migratesToRemote reports whether op moves a running resource to a remote or guest node.
-func (l *machine) migratesToRemote(op lrmd.Op) bool {
-	return op.Action == "migrate_to" && l.Remote(op.Params["CRM_meta_migrate_target"]) != ""
-}
-
-// checkRecordIsShared returns an error if another partition might miss this node's latest CIB writes and take over the
-// resources. That can happen in two cases: this partition lacks quorum, or a lost node might still be active and has
-// not been fenced yet.
-func (l *machine) checkRecordIsShared() error {
-	if !l.Quorum.Quorate && l.Options.Text("no-quorum-policy") != "ignore" {
-		return errors.New("cannot activate resources on a remote node, because this partition has no quorum")
-	}
-	if rival := l.UnfencedRival(); rival != "" {
-		return fmt.Errorf("cannot activate resources on a remote node until %s has been fenced", rival)
-	}
-	return nil
-}
-
-// recordThenExecute runs an operation on a remote node only after the CIB has its pending record. Without that order,
-// this node might die between sending a start and recording it. Fencing this node does not stop the remote node, so the
-// resource would keep running there, and the cluster would start a second copy elsewhere. The same risk exists if the
-// record reaches only a partition that is about to be fenced.
-func (l *machine) recordThenExecute(op lrmd.Op) {
-	l.prepare(op)
-	run := l.prepareExecute(op)
-	l.writeResult(history.Pending(op, l.Now.Wall), nil, func(_ cib.Version, err error) {
-		if err == nil {
-			err = l.checkRecordIsShared()
-		}
-		switch {
-		case l.answers[run.Token] == nil: // the connection has ended
-		case l.lastRequested[op.Resource] != op.UserData:
-			delete(l.answers, run.Token)
-			delete(l.unfinishedOps, op.UserData)
-			delete(l.unacknowledged, op.UserData)
-			l.dropCanceled(op)
-			l.ack(op.UserData, "a later operation of the same resource has superseded this one", cib.Version{})
-		case err != nil:
-			l.onAnswer(run.Token, 0, fmt.Errorf("%w: %w", step.ErrNotSent, err))
-		default:
-			l.Emit(run)
-		}
-	})
 }
 
 // recordPending records an operation as pending in the CIB. A new DC needs these records to
@@ -273,11 +203,7 @@ func (l *machine) prepare(op lrmd.Op) {
 }
 
 // execute hands an operation to the executor.
-func (l *machine) execute(op lrmd.Op) { l.Emit(l.prepareExecute(op)) }
-
-// prepareExecute returns the action that submits an operation to the executor. It also
-// registers the handler for the executor's answer.
-func (l *machine) prepareExecute(op lrmd.Op) step.Execute {
+func (l *machine) execute(op lrmd.Op) {
 	l.unacknowledged[op.UserData] = false
 	if op.Interval == 0 && op.Action != "notify" {
 		l.unfinishedOps[op.UserData] = op
@@ -297,7 +223,7 @@ func (l *machine) prepareExecute(op lrmd.Op) step.Execute {
 		}
 	}
 	l.Log(step.Info, "executing - rsc:"+op.Resource+" action:"+op.Action, "interval", op.Interval, "key", op.UserData)
-	return step.Execute{On: l.on, Token: t, Op: op}
+	l.Emit(step.Execute{On: l.on, Token: t, Op: op})
 }
 
 // resourcesWithHistory returns the resources that have a history on this machine or are listed as active there. The

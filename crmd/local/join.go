@@ -4,7 +4,6 @@
 package local
 
 import (
-	"slices"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -28,23 +27,17 @@ const (
 
 // OnOffer answers the DC's invitation.
 func (l *Node) OnOffer(from messaging.MemberID, o *wire.Offer) {
-	if from != l.DC || l.leaving || l.fenced {
+	if from != l.DC || l.leaving || l.IsFenced {
 		return
 	}
-	featureSet := history.FeatureSet
-	if name := l.Peers.ByMember(from).Name; l.Speakers.IsIncompatible(from) && slices.Contains(o.To, l.Member) {
-		l.Log(step.Error, "cannot join the DC", "why", name+" "+o.Refusal(name))
-		// Release 8dd9f1e compares no protocol versions, but refuses a request without a feature set. A DC must refuse
-		// this node in order to fence it before starting its resources elsewhere.
-		featureSet = ""
-	}
+
 	for _, m := range o.To {
 		if m == l.Member {
-			l.joined, l.ackedBy = 0, 0
-			l.watchdog.offered = true
+			l.joined, l.ackedBy, l.IsAccepted = 0, 0, false
+
 			l.Emit(step.SetTimer{Name: timerAnnounce, At: l.Now.Mono + joinRetryInterval})
 			l.Send(&wire.Message{JoinRequest: &wire.JoinRequest{
-				JoinID: o.JoinID, FeatureSet: featureSet, CIBVersion: l.Version.String(), Boot: l.Boot,
+				JoinID: o.JoinID, FeatureSet: history.FeatureSet, CIBVersion: l.Version.String(), Boot: l.Boot,
 				BootID: l.Cfg.BootID,
 			}})
 		}
@@ -60,36 +53,34 @@ func (l *Node) OnJoinAck(from messaging.MemberID, a *wire.JoinAck) {
 		l.Log(step.Error, "the DC refused to let this node join", "why", a.Why)
 		return
 	}
-	l.ackedBy, l.toWrite = a.JoinID, a.Write
+	l.ackedBy, l.toWrite, l.IsAccepted = a.JoinID, a.Write, true
 }
 
 // Proceed sends this node's history once the DC has accepted the node and the executor has sent its
 // snapshot.
 func (l *Node) Proceed() {
-	defer l.trackDC()
+	defer func() {
+		l.trackDC()
+		l.HasJoined = l.joined > 0
+	}()
 	l.checkCIB()
 	l.showOutdatedCIB()
-	l.yieldToFencing()
-	l.runDelayed()
-	l.resumeWatchdogTicks()
-	l.continueDeparture()
-	l.checkAccess()
-	l.syncKeys()
+	l.watchSeals()
+	l.runGranted()
+	l.tendArrivals()
+	l.guard.Detach(l.isDetaching())
 	l.checkStartState()
-	if l.ackedBy == 0 || !l.ready || l.Root == nil || l.leaving || l.fenced || l.joinAwaitsAccess() {
+	if l.ackedBy == 0 || !l.ready || l.Root == nil || l.leaving || l.IsFenced || l.devices.DelaysJoin() {
 		return
 	}
-	l.access.hasJoined = true
+
 	id := l.ackedBy
 	l.joined, l.ackedBy = id, 0
 	l.history.DropClearedFailures(l.NodeState(l.uuid)) // the executor's snapshot may have preceded the CIB
 	l.history.KeepMonitorFailures(l.NodeState(l.uuid))
-	l.restoreReleased()
+
 	l.compareRemotes()
-	if l.watchdog.timerSet {
-		l.publishWatchdog() // the watchdog's state must be in the CIB before any resource starts here
-	}
-	l.SyncRecords()
+
 	if l.writesFor == id {
 		return // The history is already being written. The join is confirmed when that write finishes.
 	}
@@ -118,19 +109,19 @@ func (l *Node) Proceed() {
 func (l *Node) sendConfirm(id int, written bool, v cib.Version) {
 	l.Send(&wire.Message{JoinConfirm: &wire.JoinConfirm{
 		JoinID: id, LRM: document.Compact(l.history.LRM()), Shutdown: l.isShuttingDown(), Written: written, Version: v.String(),
-		Unfenced: l.verifiableUnfencing(), CutOff: l.access.isLost, Standby: l.startStandby,
+		Unfenced: l.devices.VerifiableUnfencing(), Standby: l.startStandby,
 	}})
 }
 
 // AwaitOffer begins to join a newly elected DC. The node announces itself if no offer arrives.
 func (l *Node) AwaitOffer() {
-	l.joined, l.writesFor = 0, 0 // the new DC may reuse a join ID of the previous one
+	l.joined, l.writesFor, l.IsAccepted = 0, 0, false // the new DC may reuse a join ID of the previous one
 	l.Emit(step.SetTimer{Name: timerAnnounce, At: l.Now.Mono + announceAfter})
 }
 
 // announceNotJoined notifies the DC that this node has not joined.
 func (l *Node) announceNotJoined() {
-	if l.DC == (messaging.MemberID{}) || l.joined > 0 || l.leaving || l.fenced {
+	if l.DC == (messaging.MemberID{}) || l.joined > 0 || l.leaving || l.IsFenced {
 		return
 	}
 	if l.ackedBy == 0 {

@@ -56,7 +56,7 @@ func (l *Node) restoreRemoteAttrs(r *remote) {
 // cannot show whether the section was lost. The copy comes from the local CIB daemon, and a restarted daemon always
 // lacks the status section until it has synchronized with its peers.
 func (l *Node) writeStateUnless(path string, update *etree.Element) {
-	req := statusUpdate(update)
+	req := view.StatusUpdate(update)
 	req.Section, req.CanCreate = "", false
 	req.XPath = "/cib/status[not(" + view.StatePath(document.ID(update), path) + ")]"
 	l.ownWrite(req, nil)
@@ -72,7 +72,7 @@ func (l *Node) RestoreOwnAttrs(former *etree.Element) {
 	// Use the absence of the boot ID attribute to detect that the status section was lost. The node_state element
 	// itself might exist, because queued writes might already have recreated it.
 	wasLost := l.Seen.Attr(l.uuid, cib.AttrBootID) == ""
-	if !isFromBoot(sets, l.Cfg.BootID) || !wasLost || l.leaving || l.fenced {
+	if !isFromBoot(sets, l.Cfg.BootID) || !wasLost || l.leaving || l.IsFenced {
 		return
 	}
 	update := document.New("node_state", "id", l.uuid, "uname", l.name)

@@ -4,7 +4,6 @@
 package local
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -104,7 +103,7 @@ func (l *machine) dropVanished(op lrmd.Op) {
 	}
 	delete(l.accepted, op.UserData)
 	delete(l.unfinishedOps, op.UserData)
-	key := l.withOriginalKey(lrmd.Result{Op: op}).Op.UserData
+	key := op.UserData
 	l.forgetResource(op.Resource, func(v cib.Version, _ error) { l.ack(key, "the executor has no record of the operation", v) })
 }
 
@@ -141,7 +140,6 @@ func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
 	// after any write, so the operations must not be missing from the CIB even briefly.
 	for _, key := range slices.Sorted(maps.Keys(l.unfinishedOps)) {
 		if op := l.unfinishedOps[key]; !restored[key] {
-			op.UserData = cmp.Or(l.repeated[key].key, key)
 			l.history.Add(history.Pending(op, l.Now.Wall), history.OriginRefresh, nil)
 		}
 	}
@@ -187,21 +185,9 @@ func (l *machine) writeHistory(then func(cib.Version, error)) {
 	state := document.New("node_state", "id", l.uuid, "uname", l.name)
 	if l.on == 0 {
 		l.history.KeepLocks(l.NodeState(l.uuid))
-		l.doubtArrivals()
-		if document.Get(l.NodeState(l.uuid), "expected") == "down" && l.Runs(l.uuid) {
-			// This node had active resources when it last left the cluster. The new history will not show those
-			// resources until they are probed. Mark the node as an expected member, so that the cluster fences the node
-			// if the node is lost before the join completes.
-			document.Set(state, "expected", "member")
-			// Take the active resources from the CIB, because the executor's journal might not list them. Release
-			// 70c3bf3 left an empty journal when the cluster stack stopped.
-			for id := range l.shownAsActive() {
-				l.history.Suspect(id)
-			}
-		}
 	}
 	document.Add(state, "lrm", "id", l.uuid)
-	l.ownWrite(statusUpdate(state), nil) // Create the lrm element if necessary, so that it can be replaced.
+	l.ownWrite(view.StatusUpdate(state), nil) // Create the lrm element if necessary, so that it can be replaced.
 	then = l.withErasureNotices(then, slices.Sorted(maps.Keys(l.erasedKeys))...)
 	l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(l.history.LRM())}, then)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/internal/roll"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/lrmd"
@@ -20,6 +21,7 @@ import (
 type machine struct {
 	*view.Cluster
 	on         step.Machine
+	id         roll.Machine
 	uuid, name string // the node's ID and name in the CIB
 
 	// The operation history and the state of the executor.
@@ -33,8 +35,6 @@ type machine struct {
 	accepted       map[string]lrmd.Op // by transition key
 	unacknowledged map[string]bool
 	lastRequested  map[string]string                   // the key of each resource's last one-shot op other than notify
-	repeated       map[string]repeatedOp               // repeated operations, by their new transition key
-	recalled       map[string]string                   // the key of each resource's last promotion that was to be canceled
 	unfinishedOps  map[string]lrmd.Op                  // one-shot operations without a result, sent or not, by transition key
 	lastResults    map[string]map[string]resultSummary // the last results, by resource and operation
 	erasedKeys     map[string]string                   // each resource's erased transition key, until the DC is told
@@ -44,10 +44,6 @@ type machine struct {
 	// The refusals map holds the reason why the executor refused an operation, indexed by transition key. A
 	// refused operation stays in the accepted map until the operation is withdrawn.
 	refusals map[string]error
-	// The rollbacks map counts, for each resource, how many consecutive starts were interrupted and rolled back.
-	rollbacks map[string]int
-	// repeatsEndBy is the time by which all repeated operations must have a result.
-	repeatsEndBy time.Duration
 	// The answers map holds the callbacks for requests to the executor. The writes map holds the
 	// callbacks for CIB writes.
 	answers map[step.Token]func(err error, callID int)
@@ -68,8 +64,6 @@ type machine struct {
 
 	// mayWriteHistory reports whether this history may be written to the CIB now.
 	mayWriteHistory func() bool
-	// mayLackDisks reports whether a resource needs disks from which this machine may have been cut off.
-	mayLackDisks func(rsc string) bool
 	// deferResult is called with each result, and returns true if it has kept the result to
 	// record it later. afterRecord is called after a result was recorded. Both may be nil.
 	deferResult func(lrmd.Result) bool
@@ -85,15 +79,12 @@ type agent struct {
 	held    []lrmd.Result     // results that wait for the metadata
 }
 
-func newMachine(c *view.Cluster, uuid, name string) *machine {
+func newMachine(c *view.Cluster, id roll.Machine, uuid, name string) *machine {
 	l := &machine{
-		Cluster: c, uuid: uuid, name: name, history: history.NewNode(uuid, name),
+		Cluster: c, id: id, uuid: uuid, name: name, history: history.NewNode(uuid, name),
 		accepted:       map[string]lrmd.Op{},
 		unacknowledged: map[string]bool{},
 		lastRequested:  map[string]string{},
-		repeated:       map[string]repeatedOp{},
-		recalled:       map[string]string{},
-		rollbacks:      map[string]int{},
 		unfinishedOps:  map[string]lrmd.Op{}, unanswered: map[string]bool{}, refusals: map[string]error{},
 		erasedKeys:  map[string]string{},
 		lastResults: map[string]map[string]resultSummary{},
@@ -102,8 +93,6 @@ func newMachine(c *view.Cluster, uuid, name string) *machine {
 		agents:      map[lrmd.Agent]*agent{},
 		reloads:     map[string]heldReload{},
 		newFailures: map[string]bool{},
-
-		mayLackDisks: func(string) bool { return false },
 	}
 	l.history.Policy = l.policyOf
 	return l

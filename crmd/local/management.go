@@ -5,104 +5,51 @@ package local
 
 import (
 	"slices"
-
-	"github.com/beevik/etree"
+	"strings"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
-	"github.com/quorate/quorate/crmd/peer"
-	"github.com/quorate/quorate/crmd/wire"
-	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/internal/activelist"
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A node whose CIB daemon is unusable withdraws from the cluster; see [Node.Withdraw]. As an exception, the node
-// stays if all the resources that might be active on it are unmanaged. Without a CIB, the node cannot see
-// maintenance begin or end, so the DC tells the node which resources are managed.
-
-// ReportManagement tells node n which of its possibly active resources are managed. The argument "held" lists
-// those resources. The message also has a flag that is set if the DC is waiting for the result of an action on n.
-// Call this method only on the DC, and only if the DC's own CIB is current.
-func (l *Node) ReportManagement(n *peer.Node, held []wire.HeldResource, isAwaited bool) {
-	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
+// unconfigured returns those of the given resources that have been deleted from the configuration. The cleanup
+// command needs this distinction. When an administrator cleans up a deleted resource, usually in maintenance mode,
+// the cluster stops tracking the resource and leaves it running. If a deleted resource loses its history in any
+// other way, the resource still counts as active, and the cluster stops it.
+func (l *machine) unconfigured(ids []string) []string {
+	if l.Root == nil {
+		return nil
+	}
+	config, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
 	if err != nil {
-		return
+		return nil
 	}
-	held = withShownResources(held, l.NodeState(n.UUID()))
-	unmanaged := l.findUnmanaged(c, n.UUID(), n.Name, held)
-	m := l.managementOf(c, n.UUID(), n.Name)
-	m.To, m.Awaited = n.Member, isAwaited
-	for _, r := range held {
-		if unmanaged[r.ID] {
-			m.Unmanaged = append(m.Unmanaged, r.ID)
-		} else {
-			m.Managed = append(m.Managed, r.ID)
+	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool {
+		if base := status.StripInstance(id); base != id {
+			id = base + ":0" // An instance beyond clone-max counts as configured if the clone is configured.
+		}
+		if owner, _, isAddress := strings.Cut(id, "-ip-"); isAddress && isBundle(config.FindResource(owner, status.MatchExact)) {
+			return true // The IP address of a removed replica counts as configured if the bundle still exists.
+		}
+		return config.IsConfigured(id, true) // A resource that has moved into a bundle is still configured.
+	})
+}
+
+func isBundle(r *status.Resource) bool { return r != nil && r.Bundle != nil }
+
+// shownAsActive returns the set of resources that the CIB shows as possibly active here.
+func (l *machine) shownAsActive() map[string]bool {
+	lrm, shown := document.Child(l.NodeState(l.uuid), "lrm"), map[string]bool{}
+	for _, e := range activelist.Parse(document.Get(lrm, activelist.Attr)) {
+		shown[e.ID] = true
+	}
+	for r := range document.All(lrm, "lrm_resource") {
+		if history.MayRun(r) {
+			shown[document.ID(r)] = true
 		}
 	}
-	l.Send(&wire.Message{Management: m})
-}
-
-// withShownResources merges two lists of a node's resources. The argument "held" lists the resources that the node has
-// reported as possibly active. The function adds the resources that the node's node_state element shows as active. The
-// node_state element can show more resources than the node has reported if the node was unable to record a stop in the
-// CIB.
-func withShownResources(held []wire.HeldResource, state *etree.Element) []wire.HeldResource {
-	held = slices.Clone(held)
-	for r := range document.All(state, "lrm_resource") {
-		id := document.ID(r)
-		if history.MayRun(r) && !slices.ContainsFunc(held, func(h wire.HeldResource) bool { return h.ID == id }) {
-			held = append(held, wire.HeldResource{ID: id, Agent: history.AgentOf(r)})
-		}
-	}
-	return held
-}
-
-// OnManagement stores a report in which the DC lists this node's managed and unmanaged resources.
-//
-// If the node has already begun to stop its resources, the report can only add resources to be stopped. By then the
-// node is about to leave, and the other nodes are going to start every resource that has been managed since.
-func (l *Node) OnManagement(from messaging.MemberID, m *wire.Management) {
-	switch {
-	case from != l.DC || m.To != l.Member:
-	case !l.withdrawing:
-		l.management = m
-		l.unmanaged.recent = l.unmanaged.recent || m.AnyUnmanaged
-	default:
-		merged := *l.withdrawalSettings()
-		isManaged := func(id string) bool { return slices.Contains(m.Managed, id) }
-		merged.Managed = slices.Concat(slices.DeleteFunc(slices.Clone(merged.Managed), isManaged), m.Managed)
-		merged.Unmanaged = slices.DeleteFunc(slices.Clone(merged.Unmanaged), isManaged)
-		l.management = &merged
-		l.findExemptions()
-		if !l.leaving {
-			l.stopNext()
-		}
-	}
-}
-
-// ForgetManagement discards the DC's report. Call it when this node can read the CIB again.
-func (l *Node) ForgetManagement() { l.management = nil }
-
-// withdrawalSettings returns the settings that decide how this node withdraws. The DC's report takes precedence over this
-// node's copy of the CIB.
-func (l *Node) withdrawalSettings() *wire.Management {
-	if l.management != nil {
-		return l.management
-	}
-	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
-	if err != nil {
-		return &wire.Management{Fencing: l.Options.Bool("stonith-enabled")}
-	}
-	return l.managementOf(c, l.uuid, l.name)
-}
-
-// managementOf returns a report for the given node that does not list any resources yet.
-func (l *Node) managementOf(c *status.Cluster, uuid, name string) *wire.Management {
-	return &wire.Management{
-		AnyUnmanaged: l.mayHaveUnmanaged(),
-		Maintenance:  l.isInMaintenance(c, uuid, name),
-		Fencing:      l.Options.Bool("stonith-enabled"),
-	}
+	return shown
 }
 
 // noteManaged records in the history whether each of the given resources is managed; see

@@ -4,16 +4,15 @@
 package local
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/devices"
+	"github.com/quorate/quorate/crmd/guard"
 	"github.com/quorate/quorate/crmd/history"
-	"github.com/quorate/quorate/crmd/internal/diskkeys"
+	"github.com/quorate/quorate/crmd/internal/roll"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
-	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/messaging"
 )
@@ -21,32 +20,20 @@ import (
 // A Node is the part of the controller that runs on every node, whether or not it is the DC.
 type Node struct {
 	*machine
-	strays  []string           // resources that may be active although the snapshot had no result for them
-	remotes map[string]*remote // remote nodes whose connections run here, by name
 
-	handovers map[string]handover       // idle remote nodes whose connections are migrating away, by name
-	released  map[string]releasedRemote // remote nodes that this node has disconnected, by name
+	guard   *guard.Guard
+	devices *devices.Devices
 
-	untrackedTimerSet bool // see [Node.dropUntrackedSoon]
+	remotes  map[string]*remote // remote nodes whose connections run here, by name
+	granted  []grantedOrder
+	arrivals arrivals
+	tickets  []string // the tickets that are granted and not in standby
 
-	early    []deferredRun
-	delayed  []delayedRun
-	running  map[string]delayedRun // the running fence agents that power off a node or revoke its access, by run ID
-	access   accessCheck
-	keys     diskKeys
-	prover   deviceChecker
-	inquiry  silenceInquiry
-	watchdog watchdog
-	lease    lease
-	mailbox  sbdState
-	records  selfFencing
-
-	unmanaged   unmanagedState
-	firstProbes firstProbes
-	tickets     []string // the tickets that are granted and not in standby
+	awaitedSeals map[roll.Machine]bool // the seals that were awaited at the last check
+	sealsDueAt   time.Duration
 
 	cibCheck       cibCheck
-	showOutdatedAt time.Duration // when the node may next update its attribute for an outdated CIB
+	outdatedNotice view.Notice
 
 	// The state of the join.
 	joined    int  // the ID of the join in which the DC accepted this node, or 0
@@ -64,30 +51,18 @@ type Node struct {
 	alone                   bool          // this node stops its resources without a DC
 	stoppingAfterQuorumLoss bool          // this node stops its resources after losing quorum, in parallel with the DC
 	withdrawing             bool          // this node stops its resources because its CIB daemon is unusable
-	departure               *departure    // set while a clean exit waits for the self-fencing records to be retracted
+	departure               *departure    // set while an orderly exit waits for the guard
 	dcWait                  dcWait
 	selfStop                selfStop
 	exemptions              map[string]exemption // the resources that keep running during stops without a DC, and why
-	management              *wire.Management     // the DC's latest report during an outage of the CIB daemon, or nil
-	fenced                  bool                 // this node has heard of its own fencing, and stops everything
 }
 
 // New returns a Node with an empty history.
-func New(c *view.Cluster) *Node {
-	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, running: map[string]delayedRun{}}
-	l.handovers, l.released = map[string]handover{}, map[string]releasedRemote{}
+func New(c *view.Cluster, g *guard.Guard, d *devices.Devices) *Node {
+	l := &Node{machine: newMachine(c, c.Self(), c.UUID(), c.Cfg.Name), guard: g, devices: d, remotes: map[string]*remote{}}
 	l.startStandby = c.Cfg.StartStandby
-	l.keys.pending = map[string]diskkeys.Use{}
-	l.unmanaged.unseen = map[string]bool{}
-	l.records = selfFencing{reliedOn: map[method]bool{}, hasRetracted: map[method]bool{}, writes: map[recordKey]*recordWrite{}}
-	// If the previous controller left the watchdog armed, assume that the other nodes still rely on the watchdog.
-	// This node's CIB might show the self-fencing record as retracted, but the other nodes might not have seen
-	// that change.
-	l.records.reliedOn[byWatchdog] = c.Cfg.Lease != step.Lease{}
-	l.lease, l.watchdog.leftArmed = inheritLease(c.Cfg.Lease), c.Cfg.Lease.Timeout
-	l.access.inDoubt = true      // The node may have been cut off before this controller started.
 	l.mayWriteHistory = l.Joined // until the node has joined, the join confirmation carries the history
-	l.mayLackDisks = func(rsc string) bool { return l.whyNoAccess(rsc) != "" }
+
 	l.deferResult = l.deferConnectionResult
 	l.afterRecord = func(res lrmd.Result) {
 		l.eraseAttrsOfDrained(res)
@@ -100,16 +75,15 @@ func New(c *view.Cluster) *Node {
 // results.
 func (l *Node) LRMSnapshot(snap lrmd.Snapshot) {
 	first := !l.ready
-	l.strays = snap.Strays
+	l.Roll.Reseal(l.id)
 	l.onSnapshot(snap)
-	l.dropUntrackedSoon()
 	for _, r := range l.history.Resources() {
 		l.ensureAttached(r.ID)
 	}
 	if first {
 		l.cancelAdoptedStarts(l.machine)
 	} else {
-		l.recheckSBD()
+		l.guard.ExecutorRestarted()
 	}
 	if first && l.isShuttingDown() {
 		l.beginShutdown(true)
@@ -141,7 +115,6 @@ func (l *Node) WriteDone(t step.Token, v cib.Version, err error) {
 	if then != nil {
 		then(v, err)
 	}
-	l.dropUntrackedSoon() // The write may have erased the history of a resource.
 }
 
 // CIBReplaced schedules a comparison of this node's history with the new CIB, because the new CIB
@@ -154,33 +127,15 @@ func (l *Node) CIBReplaced() {
 
 // Configured handles a possible change of the configuration.
 func (l *Node) Configured() {
-	l.keys.configured = nil
-	l.runDeferred()
-	l.scheduleDeviceChecks()
-	l.configureEvidence()
-	l.configureSBD()
 	l.sendUnitsToAll()
-	l.noteMigratableResources()
-	l.noteUnmanagedSettings()
-	l.noteNewResources()
 	l.restoreNodeEntries()
-	l.dropUntrackedSoon()
-	l.watchdog.exempt = !l.usesWatchdogFencing(l.name)
-	if w := &l.watchdog; !w.timerSet {
-		// Take over the watchdog if the previous controller was killed while the watchdog was armed. Normally the
-		// watchdog timeout comes from the lease that the previous controller stored. If that controller failed to
-		// store the lease, use the timeout in the CIB instead. The timeout in the CIB could date
-		// from before a reboot, so that timeout is discarded if the first attempt to feed the watchdog fails.
-		w.armed, w.leftArmed = cmp.Or(w.leftArmed, fencing.Armed(l.NodeState(l.uuid))), 0
-		w.fedAt = l.Now.Mono - w.armed - maxResetDelay
-		w.inherited = w.armed > 0
-		l.watchdogTick()
-	}
-	l.SyncRecords()
 }
 
-// Ready reports whether the executor has sent its first snapshot.
-func (l *Node) Ready() bool { return l.ready }
+// GroupChanged handles a change of the controllers' group.
+func (l *Node) GroupChanged() { l.cancelMigrationsToAbsentNodes() }
+
+// Ready reports whether the executor has sent its first snapshot and its holds.
+func (l *Node) Ready() bool { return l.ready && l.Roll.IsSealed() }
 
 // Joined reports whether the DC has accepted this node.
 func (l *Node) Joined() bool { return l.joined > 0 }
@@ -197,9 +152,6 @@ func (l *Node) Left() bool { return l.leaving }
 // cases the node no longer takes part in decisions.
 func (l *Node) Leaving() bool { return l.leaving || l.alone }
 
-// Fenced reports whether this node has heard of its own fencing.
-func (l *Node) Fenced() bool { return l.fenced }
-
 // Timer handles the expiry of one of the node's timers.
 func (l *Node) Timer(name string) {
 	switch name {
@@ -211,34 +163,18 @@ func (l *Node) Timer(name string) {
 		}
 	case timerFenced:
 		l.resetAfterFencing("the resources did not stop in time")
-	case timerFenceDelay:
-		l.runDelayed()
-	case timerProve:
-		l.startDeviceChecks()
-	case timerInquiry:
-		l.updateInquiry()
-	case timerWatchdog:
-		l.watchdogTick()
-	case timerRecords:
-		l.records.timerSet = false
-		l.SyncRecords()
-	case timerCIBCheck, timerAccess, timerKeys: // These checks run in [Node.Proceed].
-	case timerLateAgent:
-		l.access.isRepeatDue = true
-	case timerVouch:
-		l.vouchTick()
+	case timerPins:
+		l.arrivals.isDue = true
 	case timerCutOff:
 		l.onMessagingTimeout()
 	case timerDrain:
 		l.drainTick()
 	case timerAnnounce:
 		l.announceNotJoined()
-	case timerUntracked:
-		l.untrackedTimerSet = false
-		l.dropUntracked()
+
 	case timerCompare:
 		l.pushHistory()
-		l.restoreReleased()
+
 		l.compareRemotes()
 	default:
 		l.onMachineTimer(name)

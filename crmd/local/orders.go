@@ -5,271 +5,154 @@ package local
 
 import (
 	"cmp"
+	"maps"
 	"slices"
-	"strings"
+	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/internal/roll"
+	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/lrmd/hold"
 	"github.com/quorate/quorate/messaging"
-	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// OnInvoke executes an action that the DC has ordered for this node, or for a remote node whose connection runs here.
-func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
-	l.noteMigrationOrder(m)
-	l.noteConnectOrder(&m.Action)
-	if m.To != l.Cfg.Self {
-		return
-	}
-	if !l.obeys(from) {
-		l.Log(step.Warn, "refused an action because this node does not currently accept the sender as its DC",
-			"key", m.Action.OperationKey, "from", from.Node)
-		// Answer at once, so that the sender does not have to wait for the action to time out.
-		l.ack(m.Key, "refused: this node does not accept the sender as its DC, or is leaving the cluster", cib.Version{})
-		return
-	}
-	a := &m.Action
-	if l.conflictsWithSelfStop(a) {
-		l.ack(m.Key, "refused: this node is stopping resources without waiting for the DC", cib.Version{})
-		return
-	}
-	if a.RouterNode == "" || a.RouterNode == a.OnNode {
-		if why := l.whyNotActivate(a); why != "" {
-			l.ack(m.Key, "refused: "+why, cib.Version{})
-			return
+const timerSeal = "seal"
+
+// sealRetry is how long the node waits for an executor's new seal before it asks again.
+const sealRetry = 2 * time.Second
+
+// A grantedOrder is an activation on a remote node that waits until all members have stored its claim.
+type grantedOrder struct {
+	order *wire.Invoke
+	from  messaging.MemberID
+	grant *roll.Grant
+}
+
+// OnInvoke handles an action that the DC has ordered for any node. Every member applies its claim to the roll call.
+func (l *Node) OnInvoke(sender *peer.Node, m *wire.Invoke, isTransitional bool) {
+	from := cmp.Or(m.DC, sender.Member)
+	var grant *roll.Grant
+	var err error
+	switch {
+	case m.Claim == nil:
+	case isTransitional: // The other members may not receive the claim.
+		err = roll.ErrNotOpen
+	case m.Source != 0:
+		if m.To == l.Cfg.Self {
+			l.expectArrival(from, m)
 		}
+		return
+	default:
+		grant, err = l.Roll.Claim(view.Machine(sender), *m.Claim)
+	}
+	l.noteArrivalOrder(sender, m)
+	switch {
+	case m.To != l.Cfg.Self:
+		if grant != nil {
+			l.Roll.Decline(grant)
+		}
+	case m.Claim == nil:
+		l.runOrder(from, m, hold.Permit{})
+	case grant == nil:
+		l.refuseClaim(m, cmp.Or(err, roll.ErrAbsent))
+	default:
+		l.granted = append(l.granted, grantedOrder{m, from, grant})
+		l.runGranted()
+	}
+}
+
+func (l *Node) refuseClaim(m *wire.Invoke, err error) {
+	l.Log(step.Warn, "the roll call has refused a claim", "key", m.Action.OperationKey, "node", m.Action.OnNode, "why", err.Error())
+	l.ack(m.Key, "refused: "+err.Error(), cib.Version{})
+}
+
+// runGranted runs the orders whose grants have become usable.
+func (l *Node) runGranted() {
+	l.granted = slices.DeleteFunc(l.granted, func(o grantedOrder) bool {
+		isUsable, err := l.Roll.IsUsable(o.grant)
+		if err != nil {
+			l.refuseClaim(o.order, err)
+		}
+		if err != nil || isUsable && !l.runOrder(o.from, o.order, o.grant.Permit) {
+			l.Roll.Decline(o.grant)
+		}
+		return isUsable || err != nil
+	})
+}
+
+// runOrder executes an action on this node, or on a remote node whose connection runs here. It reports whether the permit has gone
+// to the executor.
+func (l *Node) runOrder(from messaging.MemberID, m *wire.Invoke, permit hold.Permit) (isSubmitted bool) {
+	a := &m.Action
+	isLocal := a.RouterNode == "" || a.RouterNode == a.OnNode
+	if why := l.whyRefuse(from, a, isLocal); why != "" {
+		l.ack(m.Key, "refused: "+why, cib.Version{}) // The sender then need not wait for the action to time out.
+		return false
+	}
+	if isLocal {
 		if a.OfConnection() {
 			l.detachBeforeAction(a.Primitive.ID, a.Operation)
 		}
-		l.invoke(m)
-		return
+		return l.invoke(m, permit)
 	}
 	switch r := l.ensureAttached(a.OnNode); {
-	case r == nil || len(r.waiting) >= maxHeld:
+	case r == nil || len(r.waiting) >= maxHeld || !r.ready && m.Claim != nil:
 		l.ack(m.Key, a.OnNode+" is not connected to "+l.name, cib.Version{})
 	case !r.ready:
 		r.waiting = append(r.waiting, m)
 	default:
-		r.invoke(m)
+		return r.invoke(m, permit)
 	}
+	return false
 }
 
-// whyNotActivate returns the reason why this node must not run a start, promote or migrate_from action now. It
-// returns "" if the given action is allowed, or if the action is of any other kind.
-func (l *Node) whyNotActivate(a *graph.Action) string {
-	if !isActivating(a.Operation) || a.Primitive == nil {
-		return ""
-	}
-	return cmp.Or(l.whyNotProtected(), l.whyNoAccess(a.Primitive.ID))
-}
-
-// machineOf returns the machine of the named remote node, or this node's machine if the
-// name is empty. If the remote node is not connected here, machineOf returns nil and sends
-// an error reply to the request with the given ID.
-func (l *Node) machineOf(remote, id string) *machine {
-	if remote == "" {
-		return l.machine
-	}
-	if r := l.remotes[remote]; r != nil && r.ready && !r.leaving {
-		return r.machine
-	}
-	l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: id, Why: remote + " is not connected to " + l.name}})
-	return nil
-}
-
-// OnForget deletes resource history. The history belongs to this node, or to a remote node whose
-// connection resource runs here.
-func (l *Node) OnForget(f *wire.Forget) {
-	if f.To != l.Cfg.Self {
-		return
-	}
-	m := l.machineOf(f.Remote, f.ID)
-	if m == nil {
-		return
-	}
-	if f.Remote == "" {
-		l.recheckDevices(f.Resource)
-	}
-	var list []string
-	for rsc, failed := range m.resourcesWithHistory() {
-		base, _, _ := strings.Cut(rsc, ":")
-		if (f.Resource == "" || f.Resource == rsc || f.Resource == base) && (failed || !f.FailuresOnly) {
-			list = append(list, rsc)
-		}
-	}
-	slices.Sort(list)
-	why := ""
-	list = slices.DeleteFunc(list, func(rsc string) bool {
-		refusal := m.whyKeepFailedStop(rsc)
-		why = cmp.Or(why, refusal)
-		return refusal != ""
-	})
-	left := len(list)
-	if left == 0 {
-		l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID, Why: why}})
-		return
-	}
-	disowned := slices.DeleteFunc(m.unconfigured(list), m.keepsGuestKnown)
-	m.listActive(disowned...)
-	m.noteManaged(list)
-	if !f.FailuresOnly {
-		m.probeUnmanagedContainers(list)
-	}
-	for _, rsc := range list {
-		forget := m.eraseHistory
-		if m.keepsRemoteOnline(rsc) || m.keepsGuestKnown(rsc) {
-			forget = m.forgetFailure
-		} else if slices.Contains(disowned, rsc) {
-			forget = m.disown
-		}
-		forget(rsc, func(v cib.Version, err error) {
-			if err != nil && !view.NoSuch(err) {
-				why = "on " + m.name + ": " + err.Error()
-			}
-			if left--; left == 0 {
-				l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID, Why: why, Version: v.String()}})
-			}
-		})
-	}
-}
-
-// OnFail records a simulated failure of a resource.
-func (l *Node) OnFail(f *wire.Fail) {
-	if f.To != l.Cfg.Self {
-		return
-	}
-	m := l.machineOf(f.Remote, f.ID)
-	if m == nil {
-		return
-	}
-	r := m.history.Resource(f.Resource)
-	if r == nil {
-		l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID, Why: "resource " + f.Resource + " is not known on " + m.name}})
-		return
-	}
-	if action := r.FailedAction(); action != "" {
-		// Refuse, because the simulated failure would replace the real failure in the history. The scheduler would
-		// then drop the fencing, or unblock the resource, although the real failure is unresolved.
-		why := "the " + action + " of " + f.Resource + " has already failed on " + m.name +
-			"; see crm_mon for the state of the recovery"
-		l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID, Why: why}})
-		return
-	}
-	if last := r.Last(); history.IsPending(last) {
-		// Refuse, because the result of the running operation would overwrite the simulated failure.
-		why := "the " + document.Get(last, "operation") + " of " + f.Resource + " is still running on " + m.name + "; try again afterward"
-		l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID, Why: why}})
-		return
-	}
-	// Reuse the last call ID for the failure, so that the recovery's operations get higher IDs and count as later.
-	m.record(history.MadeUpFailure(r.ID, r.Agent, r.Started, m.calls, l.Now.Wall, l.Cfg.NewID()))
-	l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID}})
-}
-
-// whyKeepFailedStop returns a reason to refuse the cleanup of a resource, or "" if the cleanup
-// may proceed. It refuses if the resource is a guest node's container that has failed to stop
-// and has been removed from the configuration. Such a container is never probed again. After a
-// cleanup, the guest's resources would therefore count as stopped although they might be
-// running.
-func (l *machine) whyKeepFailedStop(rsc string) string {
-	if r := l.history.Resource(rsc); r == nil || !r.Active() || r.FailedAction() != "stop" {
-		return ""
-	}
-	for _, guest := range l.Remotes() {
-		if l.containerOf(guest) == rsc && l.Runs(guest) && l.isRemoved(rsc) {
-			return "the removed container " + rsc + " has failed to stop on " + l.name + ", and may still run resources; " +
-				"make sure that the container is down, run 'stonith_admin --confirm " + guest + "', and clean up again"
-		}
+// whyRefuse returns why this node must not run an action now, or "".
+func (l *Node) whyRefuse(from messaging.MemberID, a *graph.Action, isLocal bool) string {
+	switch {
+	case !l.obeys(from):
+		l.Log(step.Warn, "refused an action because this node does not currently accept the sender as its DC",
+			"key", a.OperationKey, "from", from.Node)
+		return "this node does not accept the sender as its DC, or is leaving the cluster"
+	case l.conflictsWithSelfStop(a):
+		return "this node is stopping resources without waiting for the DC"
+	case isLocal && isActivating(a.Operation) && a.Primitive != nil:
+		return cmp.Or(l.guard.WhyUnprotected(), l.devices.WhyNoAccess(a.Primitive.ID))
 	}
 	return ""
 }
 
-// keepsGuestKnown reports whether a resource's history must not be deleted. The scheduler needs some histories to keep
-// track of a guest node that still runs resources. Deleting a history is normally harmless, because a probe rebuilds
-// it. However, a resource that has been removed from the configuration is never probed. The result is therefore true
-// for:
-//
-//   - the guest's container, if it has been removed from the configuration;
-//   - the guest's connection, even if it is still configured, because it may be removed before the next probe.
-//
-// There are two exceptions, in which the result is false:
-//
-//   - The connection has failed and is still configured. Keeping its history would make a dead guest appear to be
-//     connected. Deleting the history is safe even if the connection is removed before the next probe. The connection
-//     stays on this node's list of active resources, so the guest is fenced in that case.
-//   - The resource has failed to stop. Deleting that failure is how an administrator confirms that the resource is
-//     down. For a container, [machine.whyKeepFailedStop] demands an explicit confirmation first.
-func (l *machine) keepsGuestKnown(rsc string) bool {
-	r := l.history.Resource(rsc)
-	if r != nil && r.HasIncompleteStop() && r.Active() && !history.IsPending(r.Last()) {
-		return false
+// OnHolds handles an update from this node's executor.
+func (l *Node) OnHolds(u hold.Update) { l.Roll.OnUpdate(l.id, u) }
+
+// machines returns this node, and the remote nodes with which it has a session.
+func (l *Node) machines() []*machine {
+	list := []*machine{l.machine}
+	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
+		if r := l.remotes[name]; r.live {
+			list = append(list, r.machine)
+		}
 	}
-	isPart := func(guest string) bool {
-		container := l.containerOf(guest)
-		return container != "" && (rsc == guest && r != nil || rsc == container) && l.Runs(guest)
-	}
-	if !slices.ContainsFunc(l.Remotes(), isPart) {
-		return false
-	}
-	if r != nil && r.Agent.IsConnection() && (!r.Active() || l.keepsRemoteOnline(rsc)) {
-		return true
-	}
-	return l.isRemoved(rsc)
+	return list
 }
 
-// isRemoved reports whether a resource has a history, but has been removed from the configuration.
-func (l *machine) isRemoved(rsc string) bool {
-	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})
-	if err != nil {
-		return false
-	}
-	found := c.FindResource(rsc, status.MatchExact)
-	return found != nil && found.Is(status.Removed)
-}
-
-// containerOf returns the container of a guest node, or "" for any other node. It looks in the history of the
-// guest's connection first. It falls back to the node_state, which remains after the connection's history has been
-// erased.
-func (l *machine) containerOf(guest string) string {
-	if conn := l.history.Resource(guest); conn != nil && conn.Container() != "" {
-		return conn.Container()
-	}
-	return document.Get(l.NodeState(guest), status.ContainerAttr)
-}
-
-func (l *machine) forgetFailure(rsc string, then func(cib.Version, error)) {
-	l.forgetDisplacedFailures(rsc)
-	id := rsc + "_last_failure_0"
-	l.history.ForgetRecord(rsc, id)
-	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(l.uuid, rsc, id)}, then)
-}
-
-// OnExpired removes an expired failure from the local history, so that the next join does not write the failure to the
-// CIB again. If a monitor is still failing, its failure is kept. The scheduler decided to clear only the old failure,
-// and the monitor might have failed again since that decision. The executor reports the new failure only once.
-func (l *Node) OnExpired(e *wire.Expired) {
-	m := l.machine
-	if r := l.remotes[e.Node]; r != nil {
-		m = r.machine
-	}
-	r := m.history.Resource(e.Resource)
-	if m.name != e.Node || r == nil {
+// watchSeals repeats the requests for a seal that have been lost.
+func (l *Node) watchSeals() {
+	if l.Now.Mono < l.sealsDueAt {
 		return
 	}
-	written, deleted := r.ClearFailures()
-	if r.NeedsProbe() {
-		m.forgetResource(r.ID, func(cib.Version, error) {}) // If this fails, the resource still counts as active here.
-		return
+	awaited := map[roll.Machine]bool{}
+	for _, m := range l.machines() {
+		if awaited[m.id] = l.Roll.AwaitsSeal(m.id); awaited[m.id] && l.awaitedSeals[m.id] {
+			l.Roll.Reseal(m.id)
+		}
+		if awaited[m.id] {
+			l.sealsDueAt = l.Now.Mono + sealRetry
+			l.Emit(step.SetTimer{Name: timerSeal, At: l.sealsDueAt})
+		}
 	}
-	if len(written) > 0 && m.mayWriteHistory() {
-		m.ownWrite(statusUpdate(m.history.Update(r.ID, written, history.OriginRefresh)), nil)
-	}
-	for _, id := range deleted {
-		m.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(m.uuid, r.ID, id)}, nil)
-	}
+	l.awaitedSeals = awaited
 }

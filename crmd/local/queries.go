@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/internal/activelist"
+	"github.com/quorate/quorate/lrmd/hold"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -23,31 +24,19 @@ import (
 // isShuttingDown reports whether a shutdown was requested and the node has not begun to leave.
 func (l *Node) isShuttingDown() bool { return len(l.shutdown) > 0 && !l.leaving }
 
-// isConnected reports whether this controller is in the group and has a current view of the ring.
-func (l *Node) isConnected() bool { return l.Member != (messaging.MemberID{}) && l.HaveQuorum }
+func (l *Node) hasQuorum() bool { return l.IsConnected() && l.Quorum.Quorate }
 
-func (l *Node) hasQuorum() bool { return l.isConnected() && l.Quorum.Quorate }
-
-func (l *Node) anyActive() bool {
-	return len(l.possiblyActive()) > 0 || l.hasStrays() || l.awaitsMigration()
-}
-
-// awaitsMigration reports whether a live migration might bring a resource to this node. It returns false if
-// fencing is disabled. Without fencing, the record of a migration can remain in the CIB long after the source node
-// is gone, and the cluster could do nothing about the resource anyway.
-func (l *Node) awaitsMigration() bool {
-	return l.Root != nil && l.Options.Bool("stonith-enabled") && l.IsMigrationTarget(l.uuid)
-}
+func (l *Node) anyActive() bool { return len(l.possiblyActive())+len(l.unprobedResources()) > 0 }
 
 // leavesResources reports whether resources may stay active if the controller exits now.
 func (l *Node) leavesResources() bool { return !l.ready || l.anyActive() }
 
 // isDetaching reports whether this node is about to leave while its resources stay active. In
 // maintenance mode, the result is true as soon as the shutdown is requested. Each node can then
-// retract its self-fencing records early, so all nodes can stop at the same time.
+// give up its terms early, so all nodes can stop at the same time.
 func (l *Node) isDetaching() bool {
 	leaves := l.departure != nil || l.isShuttingDown() && l.Options.Bool("maintenance-mode")
-	return leaves && l.leavesResources()
+	return leaves && l.HoldsAnything()
 }
 
 func (l *Node) hasDC() bool { return l.DC != (messaging.MemberID{}) && l.joined > 0 }
@@ -107,12 +96,6 @@ func (l *Node) isProbed() bool {
 	return true
 }
 
-// lacksQuorum reports whether quorum is missing and resources therefore must not be started.
-func (l *machine) lacksQuorum() bool {
-	stops := slices.Contains([]string{"stop", "demote", "suicide", "fence"}, l.Options.Text("no-quorum-policy"))
-	return !l.Quorum.Quorate && stops || l.isFrozen()
-}
-
 // stopsWithoutQuorum reports whether the configuration makes this node stop its resources itself if it loses quorum.
 func (l *Node) stopsWithoutQuorum() bool {
 	return l.Root != nil && !l.Options.Bool("stonith-enabled") && !l.Options.Bool("maintenance-mode") &&
@@ -126,10 +109,6 @@ func (l *Node) stopsWithoutQuorum() bool {
 func (l *machine) isFrozen() bool {
 	return !l.Quorum.Quorate && l.Options.Text("no-quorum-policy") == "freeze" && l.Options.Bool("stonith-enabled")
 }
-
-// hasStrays reports whether any stray resource still needs a probe. A stray is a resource
-// that may be active although a refresh or a restart of the executor has erased its results.
-func (l *Node) hasStrays() bool { return slices.ContainsFunc(l.strays, l.isStray) }
 
 // isStray reports whether a resource is still configured and has no operation result yet. Callers
 // use it for resources that may be active although their history was erased.
@@ -160,36 +139,17 @@ func (l *machine) primitive(rsc string) *etree.Element {
 	return document.ByID(resources, "primitive", base)
 }
 
-// unprobedResources lists the configured resources that may be active here although the history does not show them as
-// active. Either their history was lost, or they have just migrated here. The list omits the resources that
-// [machine.possiblyActive] returns.
-func (l *Node) unprobedResources() []string {
+// unprobedResources lists the configured resources that the machine holds although its history does not show them as active. Either
+// their history was lost, or they have just migrated here. The list omits those that [machine.possiblyActive] returns.
+func (l *machine) unprobedResources() (names []string) {
 	known := l.possiblyActive()
-	names := slices.DeleteFunc(slices.Clone(l.strays), func(id string) bool { return !l.isStray(id) })
-	names = slices.DeleteFunc(append(names, l.arrivedResources()...), func(id string) bool {
-		return slices.ContainsFunc(known, func(r *history.Resource) bool { return r.ID == id })
-	})
-	slices.Sort(names)
-	return slices.Compact(names)
-}
-
-// arrivedResources lists the configured resources that have migrated to this node, so that the
-// node can stop them without a DC. A resource counts as migrated if another node's history has
-// a successful migrate_to. An unfinished migrate_to is ignored, because the migration
-// could still deliver the resource after the stop. The list omits the resources that this node
-// has already tried to stop.
-func (l *Node) arrivedResources() []string {
-	var ids []string
-	for source := range document.Children(document.Section(l.Root, "status"), "node_state") {
-		for rsc := range document.Children(document.At(source, "lrm", "lrm_resources"), "lrm_resource") {
-			id, last := document.ID(rsc), history.Last(rsc)
-			arrived := history.IsHandover(last) && strings.EqualFold(document.Get(last, "migrate_target"), l.name)
-			if arrived && !history.AgentOf(rsc).IsConnection() && !l.selfStop.tried[id] && l.primitive(id) != nil {
-				ids = append(ids, id)
-			}
+	for _, h := range l.Roll.Own(l.id, "") {
+		isKnown := slices.ContainsFunc(known, func(r *history.Resource) bool { return r.ID == h.Resource })
+		if h.Role == hold.Active && !isKnown && (l.primitive(h.Resource) != nil || l.inBundle(h.Resource)) {
+			names = append(names, h.Resource)
 		}
 	}
-	return ids
+	return names
 }
 
 // possiblyActive returns the resources that might be running here. The result includes every active resource. A
@@ -203,7 +163,8 @@ func (l *machine) possiblyActive() []*history.Resource {
 		}
 	}
 	for _, r := range l.history.Unconfirmed() {
-		if !l.isActive(r.ID) {
+		// A cleanup ends the suspicion that a failed probe has raised.
+		if !l.isActive(r.ID) && !l.history.HasOnlyFailed(r.ID) {
 			list = append(list, r)
 		}
 	}

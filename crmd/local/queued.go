@@ -4,7 +4,6 @@
 package local
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -83,16 +82,11 @@ func (l *Node) cancelAllQueued(actions ...string) {
 }
 
 // cancelQueued cancels the operations with the given actions that have not begun. The executor ignores the request if
-// the agent is already running. In either case, a promotion is not repeated if its result gets lost.
+// the agent is already running.
 func (l *machine) cancelQueued(actions []string) {
 	for _, key := range slices.Sorted(maps.Keys(l.unfinishedOps)) {
-		op := l.unfinishedOps[key]
-		if !slices.Contains(actions, op.Action) || !isOrderedByDC(key) && !isRepeatedPromotion(op) {
-			continue
+		if op := l.unfinishedOps[key]; slices.Contains(actions, op.Action) && isOrderedByDC(key) {
+			l.cancelOp(op.Resource, op.Action, 0, func(error, int) {})
 		}
-		if op.Action == "promote" {
-			l.recalled[op.Resource] = cmp.Or(l.repeated[key].key, key)
-		}
-		l.cancelOp(op.Resource, op.Action, 0, func(error, int) {})
 	}
 }

@@ -66,7 +66,7 @@ func (l *machine) completeDigests(name lrmd.Agent, meta *history.Metadata) {
 // LRMResult handles a result from the executor.
 func (l *machine) LRMResult(res lrmd.Result) {
 	if l.handedOver {
-		l.ack(l.withOriginalKey(res).Op.UserData, res.ExitReason, cib.Version{})
+		l.ack(res.Op.UserData, res.ExitReason, cib.Version{})
 		return
 	}
 	changed := l.storeResult(res)
@@ -81,14 +81,10 @@ func (l *machine) LRMResult(res lrmd.Result) {
 	if res.Lost && res.CallID > 0 && !changed && !waited {
 		return // This is a duplicate: the snapshot had the result, and a retried request returned it again.
 	}
-	if res.Lost && l.isCoveredByLaterStop(res.Op) {
-		l.ack(l.withOriginalKey(res).Op.UserData, "the stop operation was interrupted and is superseded by a later stop", cib.Version{})
-		return
+	if isReplanned(res) {
+		res.Status = lrmd.StatusCancelled
 	}
-	if l.repeatIfLost(res) {
-		return
-	}
-	res = l.cancelIfUnprobed(l.withOriginalKey(l.asLostIfRepeated(res)))
+	res = l.cancelIfUnprobed(res)
 	if res.Status == lrmd.StatusCancelled {
 		l.dropCanceled(res.Op)
 		if waited { // a canceled operation leaves no record, so the DC needs an acknowledgment
@@ -99,9 +95,7 @@ func (l *machine) LRMResult(res lrmd.Result) {
 		}
 		return
 	}
-	if res.Op.Action == "start" {
-		delete(l.rollbacks, res.Op.Resource)
-	}
+
 	if a := l.agent(res.Op.Agent); a.asked && a.meta == nil && len(a.held) < maxHeld {
 		a.held = append(a.held, res)
 		return
@@ -251,7 +245,7 @@ func (l *machine) sendAlerts(res lrmd.Result) {
 }
 
 // runningOps returns a resource's unfinished one-shot operations, acknowledged or not.
-// Each operation carries the transition key that the DC knows.
+
 func (l *machine) runningOps(rsc string) []lrmd.Op {
 	var ops []lrmd.Op
 	for _, key := range slices.Sorted(maps.Keys(l.unfinishedOps)) {
@@ -259,9 +253,7 @@ func (l *machine) runningOps(rsc string) []lrmd.Op {
 		if op.Resource != rsc {
 			continue
 		}
-		if r, again := l.repeated[key]; again {
-			op.UserData = r.key
-		}
+
 		ops = append(ops, op)
 	}
 	return ops
@@ -280,8 +272,11 @@ func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func
 			l.newFailures[res.Op.Resource] = true
 		}
 	}
-	wasExpected := l.history.ExpectsArrival(res.Op.Resource)
-	records := l.history.Add(res, history.OriginUpdate, meta)
+	origin := history.OriginUpdate
+	if res.Lost {
+		origin = history.OriginRefresh // The DC counts no failure for such a record.
+	}
+	records := l.history.Add(res, origin, meta)
 	for _, e := range records {
 		if history.IsPending(e) && res.Op.Interval == 0 {
 			history.SetLongestTimeout(e, l.longestTimeout(res.Op))
@@ -291,16 +286,13 @@ func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func
 			l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: view.RecordPath(l.uuid, res.Op.Resource, id), Data: document.Compact(e)}, nil)
 		}
 	}
-	w := step.Write{Req: statusUpdate(l.history.Update(res.Op.Resource, records, history.OriginUpdate))}
+	w := step.Write{Req: view.StatusUpdate(l.history.Update(res.Op.Resource, records, origin))}
 	// The failure of a connection is not batched, so that the results of the operations that it interrupts cannot
 	// overtake it. The scheduler would answer those results alone with a restart of the connection, whatever its on-fail.
 	if !isFailure || !res.Op.Agent.IsConnection() {
 		w.History, w.Pending = res.Op.Resource, res.Status == lrmd.StatusPending && then == nil
 	}
 	l.emitWrite(w, then)
-	if wasExpected && !l.history.ExpectsArrival(res.Op.Resource) && l.mayWriteHistory() {
-		l.listActive() // Otherwise a later DC would think that the migration is still in progress.
-	}
 }
 
 // listActive writes the list of this node's active resources to the CIB. It omits the resources that are passed as
@@ -326,22 +318,12 @@ func (l *machine) longestTimeout(op lrmd.Op) time.Duration {
 	return longest
 }
 
-// statusUpdate returns the request that writes a fragment of this node's state.
-func statusUpdate(state *etree.Element) cib.Request {
-	st := document.New("status")
-	st.AddChild(state)
-	return cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: document.Compact(st)}
-}
-
 func (l *machine) ownWrite(req cib.Request, then func(cib.Version, error)) {
 	l.emitWrite(step.Write{Req: req}, then)
 }
 
 func (l *machine) emitWrite(w step.Write, then func(cib.Version, error)) {
-	if l.on != 0 { // a remote node
-		w.Req, w.On = l.unlessTakenOver(l.name, w.Req), l.on
-	}
-	w.Token, w.Req.Client = l.NextToken(), "crmd"
+	w.On, w.Token, w.Req.Client = l.on, l.NextToken(), "crmd"
 	l.writes[w.Token] = then
 	l.Emit(w)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/hold"
 )
 
 // This file handles operations that an executor did not accept. A refusal counts as a failure of the
@@ -28,13 +29,16 @@ const (
 // onSubmitError handles an error from submitting an operation to the executor. The argument
 // finished is true if the operation's result has arrived despite the error.
 func (l *machine) onSubmitError(op lrmd.Op, err error, finished bool) {
+	if op.Permit != (hold.Permit{}) && !errors.Is(err, errNotConnected) {
+		l.Roll.Reseal(l.id) // The executor may never admit the permit.
+	}
 	switch {
 	case finished:
 	case errors.Is(err, lrmd.ErrNoAgent), errors.Is(err, lrmd.ErrInvalid):
 		l.LRMResult(refusedResult(op, err, l.Now.Wall))
 	case errors.Is(err, errNotConnected):
 		l.accepted[op.UserData] = op // [Node.detach] will end this operation like an acknowledged one.
-	case errors.Is(err, lrmd.ErrBusy), errors.Is(err, step.ErrNotSent):
+	case errors.Is(err, lrmd.ErrBusy), errors.Is(err, hold.ErrExpired), errors.Is(err, step.ErrNotSent):
 		if len(l.refusals) == 0 {
 			l.Emit(step.SetTimer{Name: timerRefused + l.name, At: l.Now.Mono + refusalDelay})
 		}
@@ -79,10 +83,6 @@ func (l *machine) withdrawUnsent(snap lrmd.Snapshot) {
 // withdraw removes an operation that did not run from the history. It then notifies the DC, which plans
 // the operation again.
 func (l *machine) withdraw(op lrmd.Op, cause error) {
-	if _, again := l.repeated[op.UserData]; again {
-		l.LRMResult(lostResult(op, l.Now.Wall, cause.Error())) // the first attempt may have run
-		return
-	}
 	l.Log(step.Warn, "an operation did not run", "resource", op.Resource, "action", op.Action, "why", cause.Error())
 	delete(l.accepted, op.UserData)
 	delete(l.unfinishedOps, op.UserData)

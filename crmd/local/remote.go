@@ -17,13 +17,14 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/alerts"
-	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/internal/roll"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/hold"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -54,7 +55,6 @@ var errNotConnected = errors.New("the remote node is not connected")
 // "leaving" is set. The failed attachment is kept until the connection resource has been stopped.
 type remote struct {
 	*machine
-	id         string // see [attachmentAttr]
 	guest      bool
 	container  string         // see [status.ContainerAttr]
 	address    string         // where the connection leads; see [status.ConnectionAddress]
@@ -62,8 +62,7 @@ type remote struct {
 	shutsDown  bool           // the remote daemon has asked to shut down
 	live       bool           // a session is open
 	shown      bool           // the node's state has been written to the CIB
-	erasures   int            // the number of unanswered requests from [Node.forgetOnRemote]
-	strays     []string       // resources that may be active although they have no history here
+	unprobed   []string       // the result of [Node.unprobedOn] when the session ended
 	held       []lrmd.Result  // connection results that are held back until the node's state is in the CIB
 	lostAttrs  *etree.Element // see [Node.KeepRemoteAttrs]
 	waiting    []*wire.Invoke // actions that wait for the first snapshot
@@ -94,15 +93,14 @@ func (l *Node) attachAfterMonitor(name string) {
 }
 
 func (l *Node) attach(name string, params map[string]string) *remote {
-	r := &remote{machine: newMachine(l.Cluster, name, name), container: params["CRM_meta_container"]}
+	r := &remote{machine: newMachine(l.Cluster, roll.Remote(name), name, name), container: params["CRM_meta_container"]}
 	r.guest, r.address = r.container != "", status.ConnectionAddress(name, params)
-	r.id = l.newAttachmentID()
+
 	r.on, r.writes = step.Machine(l.NextToken()), l.writes
-	r.mayWriteHistory = func() bool { return r.live && r.erasures == 0 }
+	r.mayWriteHistory = func() bool { return r.live }
+	l.Executors[r.id] = r.on
 	r.afterRecord = l.continueSelfStop
 	l.remotes[name] = r
-	delete(l.handovers, name)
-	delete(l.released, name)
 	l.Emit(step.Attach{On: r.on, Node: name, Params: history.InstanceParams(params)})
 	l.setSilenceTimer(r, 0)
 	return r
@@ -179,6 +177,8 @@ func (l *Node) OfRemote(on step.Machine, ev step.Event) {
 	switch ev := ev.(type) {
 	case step.LRMSnapshot:
 		l.onRemoteSnapshot(r, ev.Snapshot)
+	case step.Holds:
+		l.Roll.OnUpdate(r.id, ev.Update)
 	case step.LRMResult:
 		r.LRMResult(ev.Result)
 	case step.GotMetadata:
@@ -212,7 +212,7 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 	}
 	r.live = true
 	r.onSnapshot(snap)
-	r.strays = l.dropUntrackedOn(r.machine, snap.Strays)
+	l.Roll.Reseal(r.id)
 	if first {
 		l.Log(step.Info, "remote node attached", "node", r.name, "resources", len(r.history.Resources()))
 		l.cancelAdoptedStarts(r.machine)
@@ -225,12 +225,10 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 			l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
 		}
 	}
-	if !r.shown {
-		l.forgetArrivals(r, snap)
-	}
+
 	l.writeRemoteState(r)
 	for _, m := range r.waiting {
-		r.invoke(m)
+		r.invoke(m, hold.Permit{})
 	}
 	r.waiting = nil
 }
@@ -251,11 +249,9 @@ func (l *Node) hasRebooted(r *remote, snap lrmd.Snapshot) bool {
 func (l *Node) detachBeforeAction(name, action string) {
 	r := l.remotes[name]
 	switch {
-	case r == nil && action == "stop":
-		l.abandonHandover(name)
+
 	case r == nil:
 	case action == "migrate_to":
-		l.beginHandover(r)
 		l.releaseRemote(name, "its connection moves")
 	case action == "stop" && l.heldElsewhere(r.name) && !l.isDrained(r):
 		l.releaseRemote(name, "its connection moves")
@@ -289,7 +285,10 @@ func (l *Node) detach(r *remote, why string) {
 	if r.leaving {
 		return
 	}
+	r.unprobed = l.unprobedOn(r)
 	r.leaving, r.live = true, false
+	l.Roll.Detach(r.id)
+	delete(l.Executors, r.id)
 	l.Emit(step.Detach{On: r.on})
 	l.Emit(step.StopTimer{Name: timerRemote + r.name})
 	err := fmt.Errorf("%w: %s", errNotConnected, why)
@@ -460,16 +459,12 @@ func (l *Node) stopConnection(name string) {
 	}
 }
 
-// onRemoteFenced handles the result of a fencing, if its target is a remote node that is attached here.
-func (l *Node) onRemoteFenced(e fencing.Event) {
-	if r := l.remotes[l.Remote(e.Target)]; r != nil && e.State == fencing.StateSuccess && e.Action != "on" {
-		l.detachFenced(r)
-	}
-}
-
 // detachFenced detaches a remote node that was fenced. It deletes the remote node's history again, because this node may
 // have written more results after the DC erased the history.
 func (l *Node) detachFenced(r *remote) {
+	if r.handedOver {
+		return
+	}
 	r.handedOver = true
 	if !r.leaving {
 		l.onConnectionLost(r, "the node was fenced", false)

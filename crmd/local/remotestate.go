@@ -27,20 +27,17 @@ import (
 // writeRemoteState writes the state of a remote node to the CIB. Afterwards it records the remote
 // connection resource as running.
 func (l *Node) writeRemoteState(r *remote) {
-	if r.erasures > 0 {
-		return // This method is called again once the remote executor has confirmed all erasures.
-	}
 	if !r.guest {
 		l.ensureNodeEntry(r)
 	}
 	whole := true
 	state := view.RemoteState(r.name, append(status.MachineAttrs(r.address, r.container),
-		"in_ccm", "true", "absent", "false", attachmentAttr, r.id, status.UnprobedAttr, strings.Join(l.unprobedOn(r), " "))...)
+		"in_ccm", "true", "absent", "false", status.UnprobedAttr, strings.Join(l.unprobedOn(r), " "))...)
 	if r.guest {
 		document.Set(state, status.StartFailedAttr, "false")
 	}
 	l.restoreRemoteAttrs(r)
-	r.ownWrite(statusUpdate(state), func(_ cib.Version, err error) { whole = err == nil })
+	r.ownWrite(view.StatusUpdate(state), func(_ cib.Version, err error) { whole = err == nil })
 	r.writeHistory(func(_ cib.Version, err error) {
 		if !whole || err != nil {
 			l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
@@ -55,7 +52,7 @@ func (l *Node) writeRemoteState(r *remote) {
 		// connection's earlier failure. During that time, only node_fenced keeps the scheduler from fencing the remote
 		// node again.
 		if !r.leaving {
-			r.ownWrite(statusUpdate(view.RemoteState(r.name, "node_fenced", "0")), nil)
+			r.ownWrite(view.StatusUpdate(view.RemoteState(r.name, "node_fenced", "0")), nil)
 		}
 	})
 }
@@ -132,15 +129,12 @@ func (l *Node) attributeErasure(name string) cib.Request {
 // connection was still working when it was closed. The argument live is true if this node had a session with the
 // remote node at that time.
 func (l *Node) writeDisconnected(r *remote, clean, live bool) {
-	if r.ready {
-		r.suspectArrivals()
-	}
 	state := view.RemoteState(r.name, "in_ccm", "false")
 	if l.HasHistory(r.name) {
 		document.Add(state, "lrm", "id", r.name, status.CleanDisconnectAttr, strconv.FormatBool(clean),
 			status.ReleasedByAttr, r.releasedBy)
 	}
-	unprobed := l.unprobedOn(r)
+	unprobed := r.unprobed
 	if r.ready {
 		document.Set(state, status.UnprobedAttr, strings.Join(unprobed, " "))
 	}
@@ -151,13 +145,11 @@ func (l *Node) writeDisconnected(r *remote, clean, live bool) {
 	if idle && (drained || r.shutsDown || clean && live && !r.guest) {
 		document.Set(state, "absent", "true")
 	}
-	if idle || clean && r.ready {
-		l.released[r.name] = releasedRemote{attachment: r.id, state: document.Clone(state), history: r.history.LRM()}
-	}
+
 	if idle && drained {
 		l.failBundleContainer(r)
 	}
-	r.ownWrite(statusUpdate(state), nil)
+	r.ownWrite(view.StatusUpdate(state), nil)
 	// After a clean disconnect, keep the remote node's transient attributes if resources are still running there. Those
 	// resources depend on the attributes, for example during a guest's live migration. The attributes are erased later
 	// if the node is fenced or turns out to have rebooted. For a node that is shutting down, see
@@ -166,20 +158,6 @@ func (l *Node) writeDisconnected(r *remote, clean, live bool) {
 		r.ownWrite(l.attributeErasure(r.name), nil)
 	}
 	l.Tell(alerts.NodeEvent(r.name, 0, "lost"))
-}
-
-// suspectArrivals marks a resource as unprobed on the remote node if an unfinished migration might have brought
-// the resource there. Otherwise the remote node's history would show the resource as stopped, and the remote node
-// would count as idle after the disconnect.
-func (r *remote) suspectArrivals() {
-	for _, id := range r.MigrationsTo(r.name) {
-		if r.history.WasArrivalStopped(id) || r.isActive(id) {
-			continue
-		}
-		r.history.Forget(id)
-		r.strays = append(r.strays, id)
-		r.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.HistoryPath(r.name, id)}, nil)
-	}
 }
 
 // eraseAttrsOfDrained erases the transient attributes of a remote node that has requested a shutdown. It does so
@@ -192,18 +170,20 @@ func (l *Node) eraseAttrsOfDrained(res lrmd.Result) {
 		return
 	}
 	if l.Seen.Attr(name, "shutdown") != "" && !l.heldElsewhere(name) {
-		l.ownWrite(l.unlessTakenOver(name, l.attributeErasure(name)), nil)
+		l.ownWrite(l.attributeErasure(name), nil)
 	}
 }
 
 // unprobedOn returns the sorted names of the configured resources that may be active on a remote
 // node but are missing from its history. A refresh erases that history, and so does a disconnect.
 func (l *Node) unprobedOn(r *remote) []string {
-	names := slices.Clone(r.strays)
+	var names []string
 	for _, rsc := range r.history.Unconfirmed() {
-		names = append(names, rsc.ID)
+		if r.isStray(rsc.ID) && !r.history.HasOnlyFailed(rsc.ID) {
+			names = append(names, rsc.ID)
+		}
 	}
-	names = slices.DeleteFunc(names, func(id string) bool { return !r.isStray(id) })
+	names = append(names, r.unprobedResources()...)
 	slices.Sort(names)
 	return slices.Compact(names)
 }
@@ -221,7 +201,7 @@ func (l *Node) noteFailedConnect(name string) {
 	if clean == "true" || lostHolder {
 		state := view.RemoteState(name)
 		document.Add(state, "lrm", "id", name, status.CleanDisconnectAttr, "false")
-		l.ownWrite(l.unlessTakenOver(name, statusUpdate(state)), nil)
+		l.ownWrite(view.StatusUpdate(state), nil)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/hold"
 )
 
 // GotMetadata handles the metadata of an agent on this node, which is XML text.
@@ -25,7 +26,7 @@ func (l *Node) resumeReloads(m *machine, name lrmd.Agent) {
 			m.dropReload(rsc, "the DC's reload request became obsolete while the agent's metadata was being read")
 		default:
 			delete(m.reloads, rsc)
-			m.invokeNow(held.order)
+			m.invokeNow(held.order, hold.Permit{})
 		}
 	}
 }

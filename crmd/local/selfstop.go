@@ -12,8 +12,8 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/internal/selfstop"
 	"github.com/quorate/quorate/crmd/step"
-	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/transition/graph"
@@ -61,7 +61,6 @@ type runningStep struct {
 // begun, because another node may take over their resources.
 func (l *Node) stopAll() {
 	l.cancelAllQueued(activations...)
-	l.dropUntracked()
 	l.findExemptions()
 	s := &l.selfStop
 	s.tried, s.covered = map[string]bool{}, map[duty]bool{}
@@ -95,7 +94,7 @@ func (l *Node) endStep(key string, ok bool) {
 func (l *Node) failOverdueSteps() {
 	running := l.selfStop.running
 	for _, key := range slices.Sorted(maps.Keys(running)) {
-		if r := running[key]; l.Now.Mono >= r.dueBy() {
+		if r := running[key]; l.Now.Mono >= r.deadline {
 			l.Log(step.Error, "timed out waiting for the result of an action", "resource", r.resource, "key", key)
 			l.endStep(key, false)
 		}
@@ -164,9 +163,9 @@ func (l *Node) stopNext() {
 	switch {
 	case len(s.running) > 0:
 		l.setStopTimer()
-	case l.fenced && failed:
+	case l.IsFenced && failed:
 		l.resetAfterFencing("a resource cannot be stopped")
-	case l.fenced:
+	case l.IsFenced:
 		l.exitAfterFencing()
 	case !l.alone || !l.isShuttingDown():
 		l.stoppingAfterQuorumLoss = false
@@ -189,7 +188,7 @@ func (l *Node) replanAndFire() {
 func (l *Node) dropResolvedFailures() {
 	s := &l.selfStop
 	for id := range s.failed { // any order: the resources are independent
-		if !slices.ContainsFunc(l.HeldResources(), func(r wire.HeldResource) bool { return r.ID == id }) {
+		if !slices.ContainsFunc(l.heldResources(), func(r selfstop.Resource) bool { return r.ID == id }) {
 			delete(s.failed, id)
 			s.outdated = true
 		}
@@ -372,7 +371,7 @@ func (l *Node) continueSelfStop(res lrmd.Result) {
 // a DC.
 func (l *Node) conflictsWithSelfStop(a *graph.Action) bool {
 	for _, r := range l.selfStop.running {
-		if a.OfConnection() && r.machine.name == a.Primitive.ID && l.Now.Mono < r.dueBy() {
+		if a.OfConnection() && r.machine.name == a.Primitive.ID && l.Now.Mono < r.deadline {
 			return true // ending the connection would fail the operation inside the guest
 		}
 	}

@@ -15,10 +15,6 @@ import (
 
 // This file limits how long a node without a DC waits for the results of its stops.
 
-// dueBy returns the time at which the operation counts as failed. If the executor loses an operation, the operation is
-// repeated, and its timeout starts again.
-func (r runningStep) dueBy() time.Duration { return max(r.deadline, r.machine.repeatsEndBy) }
-
 // extendDeadlines must be called before op is submitted to the executor of m. It gives op and the other running steps
 // on m the same deadline. The other steps need the extension because op can overtake them in the executor's queue.
 func (l *Node) extendDeadlines(m *machine, op lrmd.Op) {
@@ -53,8 +49,8 @@ func (l *machine) resultDeadline(op lrmd.Op) time.Duration {
 func (l *Node) setStopTimer() {
 	if l.alone {
 		first := slices.MinFunc(slices.Collect(maps.Values(l.selfStop.running)), func(a, b runningStep) int {
-			return cmp.Compare(a.dueBy(), b.dueBy())
+			return cmp.Compare(a.deadline, b.deadline)
 		})
-		l.Emit(step.SetTimer{Name: timerAlone, At: first.dueBy()})
+		l.Emit(step.SetTimer{Name: timerAlone, At: first.deadline})
 	}
 }

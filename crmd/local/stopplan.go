@@ -21,7 +21,7 @@ func (l *Node) planStops() {
 	s.waiting, s.open, s.outdated = nil, map[int]bool{}, false
 	host := l.describeForStop(l.machine)
 	host.Active = append(host.Active, l.describeUnprobed()...)
-	host.Managed, host.StopsFrozen = l.reportedManagement(), l.isRecoveredWithoutFencing()
+	host.StopsFrozen = l.isRecoveredWithoutFencing()
 	if s.ignoresUnmanaged {
 		host.Active = slices.DeleteFunc(host.Active, func(r selfstop.Resource) bool { return l.exemptions[r.ID] == exemptUnmanaged })
 	}
@@ -55,7 +55,7 @@ func (l *Node) planStops() {
 // isRecoveredWithoutFencing reports whether other nodes may start this node's resources without fencing it first. That
 // is the case if fencing is disabled, or if this node has already been fenced.
 func (l *Node) isRecoveredWithoutFencing() bool {
-	return l.fenced || !l.Options.Bool("stonith-enabled")
+	return l.IsFenced || !l.Options.Bool("stonith-enabled")
 }
 
 // holdUnplanned keeps a configured resource running if the scheduler has planned no stop for it, for example

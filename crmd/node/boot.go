@@ -6,10 +6,8 @@ package node
 import (
 	"os"
 	"strings"
-	"time"
 
 	"github.com/quorate/quorate/internal/atomicfile"
-	"github.com/quorate/quorate/internal/clock"
 	"github.com/quorate/quorate/internal/daemon"
 )
 
@@ -37,28 +35,4 @@ func bootID(paths daemon.Paths) string {
 		return ""
 	}
 	return id
-}
-
-// initialPIDNamespace is the fixed name of the PID namespace that the kernel creates at boot.
-const initialPIDNamespace = "pid:[4026531836]"
-
-// bootAge returns how long this node has been up, or 0 if that is not certain.
-//
-// The reported uptime must never exceed the real one. Otherwise the cluster could treat a node as fenced although
-// the node has booted again after the fencing. bootAge therefore uses the kernel's uptime only if the node does
-// not share the kernel with other nodes.
-func bootAge(paths daemon.Paths) time.Duration {
-	namespace, err := os.Readlink("/proc/self/ns/pid")
-	if err != nil || !isWholeMachine(paths.Root, namespace, os.Getppid()) {
-		return 0
-	}
-	return clock.Boottime().Now()
-}
-
-// isWholeMachine reports whether this node is the only node on its kernel, in which case resetting the node also
-// reboots the kernel. The function requires three things: --root is not set, the controller is in the initial PID
-// namespace, and the controller's parent is the init process. A controller in a container fails one of the last
-// two conditions.
-func isWholeMachine(root, pidNamespace string, parentPID int) bool {
-	return root == "" && pidNamespace == initialPIDNamespace && parentPID == 1
 }

@@ -11,7 +11,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"time"
 	"uuid"
@@ -108,7 +107,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 func control(ctx context.Context, env *daemon.Env, cfg engine.Config, below clients, lazy *engine.Lazy,
 	settings envfile.Environment, hidden []string,
 ) error {
-	cfg.Core.BootID, cfg.Core.BootAge = bootID(env.Paths), bootAge(env.Paths)
+	cfg.Core.BootID = bootID(env.Paths)
 	lease := &leaseFile{path: filepath.Join(env.Paths.RunDir(), "watchdog-lease"), boot: cfg.Core.BootID, log: env.Log}
 	cfg.Core.Lease, cfg.KeepLease = lease.load(), lease.store
 	if err := openRollCall(env, &cfg); err != nil {
@@ -242,7 +241,7 @@ func coreConfig(st messaging.Status, host string) view.Config {
 	}
 	cfg := view.DefaultConfig(st.Self, name, newUUID)
 	cfg.Cluster = st.ClusterName
-	cfg.NodeLimit = 2 * runtime.NumCPU()
+
 	return cfg
 }
 

@@ -15,11 +15,14 @@ import (
 
 // A Node is this controller's record of a cluster node.
 type Node struct {
+	Liveness
+
 	ID         messaging.NodeID
 	Name       string
 	Configured bool               // the node is in the nodelist of corosync.conf
 	Ring       bool               // the node is a member of the ring
 	Member     messaging.MemberID // the node's controller in the process group, or zero if there is none
+	JoinedRing uint64             // see [messaging.Node.JoinedRing]
 	Seen       bool               // the node has been in the ring at some time since this controller started
 
 	listedName   string // the name in the nodelist; Name differs if the node later reported another name
@@ -144,7 +147,7 @@ func (c *Cache) SetView(v messaging.QuorumView) (left, entered []*Node) {
 	member := map[messaging.NodeID]bool{}
 	for _, vn := range v.Nodes {
 		n := c.Get(vn.ID)
-		n.Configured = true
+		n.Configured, n.JoinedRing = true, vn.JoinedRing
 		if vn.Name != "" && vn.Name != n.listedName {
 			n.Name, n.listedName, n.nameIsStored = vn.Name, vn.Name, false
 		}
@@ -154,7 +157,7 @@ func (c *Cache) SetView(v messaging.QuorumView) (left, entered []*Node) {
 	for _, n := range c.All() {
 		switch {
 		case n.Ring && !member[n.ID]:
-			n.Ring = false
+			n.Ring, n.JoinedRing = false, 0
 			left = append(left, n)
 		case !n.Ring && member[n.ID]:
 			n.Ring, n.Seen = true, true

@@ -70,9 +70,6 @@ type (
 		// Pending is set if the write holds only records of pending operations. A later result may
 		// overwrite such records.
 		Pending bool
-		// Durable is set if the write must be on the disks of the replicas before it is
-		// acknowledged. Such a write fails at once if the CIB cannot store it.
-		Durable bool
 	}
 	// Attr changes a node attribute. The result arrives as a [WriteDone] event.
 	Attr struct {
@@ -128,11 +125,7 @@ type (
 		Resource string
 		Disown   bool // the executor also stops counting the resource as active
 	}
-	// ExpectArrival tells a remote node's executor that a resource is migrating there. It has no answer.
-	ExpectArrival struct {
-		On       Machine
-		Resource string
-	}
+
 	// SetUnits tells an executor which systemd units are configured as resources. It has no answer.
 	SetUnits struct {
 		On    Machine
@@ -145,7 +138,7 @@ type (
 	}
 	// RunFence runs a fence device on this node. The result arrives as a [FenceRan] event.
 	RunFence struct {
-		Run    wire.FenceRun
+		Run    FenceRun
 		Device fencing.Device
 	}
 	// QueryFenceTarget asks a fence device whether the device can fence a target. It is used while the fencing of
@@ -229,20 +222,20 @@ type (
 	Exit struct{ Err error }
 )
 
-func (JoinGroup) action()      {}
-func (LeaveGroup) action()     {}
-func (Send) action()           {}
-func (Write) action()          {}
-func (Attr) action()           {}
-func (StopCompute) action()    {}
-func (Compute) action()        {}
-func (Begin) action()          {}
-func (Confirm) action()        {}
-func (Abort) action()          {}
-func (Execute) action()        {}
-func (CancelOp) action()       {}
-func (ForgetRsc) action()      {}
-func (ExpectArrival) action()  {}
+func (JoinGroup) action()   {}
+func (LeaveGroup) action()  {}
+func (Send) action()        {}
+func (Write) action()       {}
+func (Attr) action()        {}
+func (StopCompute) action() {}
+func (Compute) action()     {}
+func (Begin) action()       {}
+func (Confirm) action()     {}
+func (Abort) action()       {}
+func (Execute) action()     {}
+func (CancelOp) action()    {}
+func (ForgetRsc) action()   {}
+
 func (SetUnits) action()       {}
 func (Metadata) action()       {}
 func (RunFence) action()       {}
@@ -267,3 +260,10 @@ func (Feed) action()           {}
 func (DescribeFence) action() {}
 
 func (QueryFenceTarget) action() {}
+
+// A FenceRun is one action of a fence device.
+type FenceRun struct {
+	ID, Op                 string // the IDs of this run and of its fencing operation
+	Device, Target, Action string
+	Timeout, Delay         time.Duration
+}

@@ -6,6 +6,7 @@ package view
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/beevik/etree"
@@ -17,14 +18,13 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/fsa"
 	"github.com/quorate/quorate/crmd/history"
-	"github.com/quorate/quorate/crmd/internal/fenceconfig"
-	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/internal/roll"
 	"github.com/quorate/quorate/crmd/internal/terms"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // Config holds the settings of a controller.
@@ -35,8 +35,7 @@ type Config struct {
 	Version string // the program's version, for the dc-version property
 	// BootID identifies the current boot of the machine. It is empty if that is not known.
 	BootID string
-	// BootAge is a lower bound on the machine's uptime when this controller started, or 0 if none is known.
-	BootAge time.Duration
+
 	// Lease is the watchdog lease that the previous controller process on this machine stored. The field is zero
 	// if the previous controller disarmed the watchdog, or if no lease has been stored during the current boot.
 	Lease step.Lease
@@ -56,8 +55,6 @@ type Config struct {
 	// quorum, and might still be stopping its resources. If those resources are slow to stop, the DC waits longer,
 	// but at most for IsolationLimit.
 	Isolation, IsolationLimit time.Duration
-	// NodeLimit is no longer used, because each executor limits its own load.
-	NodeLimit int
 }
 
 // DefaultConfig returns a configuration with the default timeouts and limits.
@@ -66,12 +63,10 @@ func DefaultConfig(self messaging.NodeID, name string, newID func() string) Conf
 		Self: self, Name: name, NewID: newID, Version: "2.1.5-quorate",
 		Grace:     3 * time.Second,
 		Isolation: 120 * time.Millisecond, IsolationLimit: 3 * time.Second,
-		NodeLimit: 8,
 	}
 }
 
-// A Cluster is one controller's view of the cluster. Package crmd/core maintains most of it. Package crmd/local
-// sets WatchesSBD and CIBCheck, and crmd/dc updates parts of the node records.
+// A Cluster is one controller's view of the cluster. Package crmd/core maintains most of it.
 type Cluster struct {
 	Cfg     Config
 	Now     step.Time // the time of the current event
@@ -83,9 +78,7 @@ type Cluster struct {
 	Member  messaging.MemberID // this controller, or zero while it is not in the group
 	Members []messaging.MemberID
 	Ring    messaging.RingID // the ring of the group's last configuration change
-	// RejoinedRing is the ring sequence number at which this node last merged with another partition that might
-	// have had quorum without this node.
-	RejoinedRing uint64
+
 	// RingSince is when Ring last changed.
 	RingSince  time.Duration
 	Timeouts   step.RingTimeouts // zero until the shell has reported them
@@ -100,14 +93,25 @@ type Cluster struct {
 	LastQuorum []messaging.NodeID
 	// QuorumByMerge is when this node last gained quorum because other nodes entered its ring. It is cleared as
 	// soon as all the expected nodes are in the ring.
-	QuorumByMerge nodes.Mark
+	QuorumByMerge peer.Mark
 	Peers         *peer.Cache
 	Election      *election.Election
 	Speakers      wire.Speakers      // the protocol versions that the members support
 	DC            messaging.MemberID // zero while there is no DC
 
-	// Nodes holds the lifecycle of each node. It outlives a change of the DC.
-	Nodes nodes.Registry
+	// The roll call. Round names the group's membership, Rounds counts its changes, and RoundSince is when the round began.
+	Roll       *roll.Member
+	Round      string
+	Rounds     int
+	RoundSince time.Duration
+	// Executors maps the remote nodes to which this node is connected to their executors.
+	Executors map[roll.Machine]step.Machine
+	Terms     *terms.Book
+
+	// This node's own progress, which package crmd/local maintains. IsAccepted is set from the time that the DC has accepted the node,
+	// and HasJoined once the node has confirmed that. IsFenced is set if the node has heard of its own fencing.
+	IsAccepted, HasJoined, IsLeaving, IsFenced bool
+
 	// Settled is set once a DC has run the scheduler, which ends the cluster's cold start.
 	Settled bool
 
@@ -122,44 +126,46 @@ type Cluster struct {
 	// CIBCheck records whether Root is known to hold every acknowledged write.
 	CIBCheck CIBCheck
 
-	// MigrationOrders lists the live migrations that a DC has ordered after the cluster was last idle. Every
-	// controller keeps this list. A newly elected DC thus knows about a migration even if the source node could
-	// not record the migration in the CIB.
-	MigrationOrders []MigrationOrder
-	migrationAgents []migrationAgent
+	// MentionsUnfencing is set if any setting has the value "unfencing". Most clusters then need not unpack the CIB before a start.
+	MentionsUnfencing bool
+	configuration     *status.Cluster // see [Cluster.Configuration]
 
 	// Fences is this node's log of fencing operations.
 	Fences *fencing.Log
 	// FenceAgents caches the metadata of the fence agents on this node.
 	FenceAgents fencing.Agents
-	// FenceConfig tracks the changes of the fencing configuration that other controllers have seen.
-	FenceConfig fenceconfig.Tracker
 
-	out         []step.Action
-	token       step.Token
-	heldAnswers []*wire.Message // see [Cluster.SendHeldAnswers]
-	told        uint64          // the number of events sent to alert agents
+	out    []step.Action
+	token  step.Token
+	writes map[step.Token]func(cib.Version, error)
+	told   uint64 // the number of events sent to alert agents
 }
 
 // New returns a view that has no nodes yet.
-func New(cfg Config) *Cluster {
+func New(cfg Config, now step.Time) *Cluster {
 	c := &Cluster{
-		Cfg: cfg, State: fsa.Starting, Peers: peer.New(), Election: election.New(), Fences: fencing.NewLog(),
-		Options: options.Read(nil, time.Time{}),
+		Cfg: cfg, Now: now, Started: now.Mono, Boot: cfg.NewID(), State: fsa.Starting,
+		Peers: peer.New(), Election: election.New(), Fences: fencing.NewLog(), Options: options.Read(nil, time.Time{}),
+		Executors: map[roll.Machine]step.Machine{}, writes: map[step.Token]func(cib.Version, error){},
+		Terms: terms.New(strings.ToLower(cfg.Name), cfg.Terms, cfg.NewID),
 	}
-	c.Nodes.OnChange = c.logTransition
+	c.Roll = roll.New(c.Self(), c.Boot, cfg.Memory)
 	return c
 }
 
 // Take returns the actions that were emitted since the last call.
 func (c *Cluster) Take() []step.Action {
+	c.flush()
 	out := c.out
 	c.out = nil
 	return out
 }
 
 // Emit queues an action, which the controller's I/O code will execute.
-func (c *Cluster) Emit(a step.Action) { c.out = append(c.out, a) }
+func (c *Cluster) Emit(a step.Action) {
+	c.flush()
+	c.out = append(c.out, a)
+}
 
 // Log emits a log message.
 func (c *Cluster) Log(l step.Level, msg string, attrs ...any) {
@@ -168,25 +174,8 @@ func (c *Cluster) Log(l step.Level, msg string, attrs ...any) {
 
 // Send multicasts a message to all controllers, including this one.
 func (c *Cluster) Send(m *wire.Message) {
-	if m.FenceRan != nil && c.Member == (messaging.MemberID{}) {
-		// This controller is currently outside the process group, so keep the fence device's result and send it
-		// after rejoining. The result must not be lost. Otherwise, if this node became the DC, it would keep
-		// waiting for the result until the fencing timed out.
-		c.heldAnswers = append(c.heldAnswers, m)
-		return
-	}
 	m.V = c.Speakers.Version()
 	c.Emit(step.Send{Msg: m})
-}
-
-// SendHeldAnswers sends the results of fence devices that [Cluster.Send] has kept back. Send keeps a result back
-// if the device finishes while this controller is outside the process group.
-func (c *Cluster) SendHeldAnswers() {
-	held := c.heldAnswers
-	c.heldAnswers = nil
-	for _, m := range held {
-		c.Send(m)
-	}
 }
 
 // NextToken returns a new, unique token.
@@ -232,7 +221,7 @@ func (c *Cluster) Runs(uuid string) bool {
 
 // MissesNode reports whether a node that is expected to be up is outside the ring.
 func (c *Cluster) MissesNode() bool {
-	return slices.ContainsFunc(c.Peers.All(), func(n *peer.Node) bool { return !n.Ring && !c.Record(n).ExpectedDown() })
+	return slices.ContainsFunc(c.Peers.All(), func(n *peer.Node) bool { return !n.Ring && !c.IsExpectedDown(n) })
 }
 
 // MayRunAsMember reports whether a cluster node might be running. That is the case if the CIB expects the node to be a
@@ -253,44 +242,12 @@ func (c *Cluster) NodeState(uuid string) *etree.Element {
 	return document.ChildWith(status, "node_state", "id", uuid)
 }
 
+// HasHistory reports whether the CIB has an operation history for a node, even an empty one.
+func (c *Cluster) HasHistory(uuid string) bool {
+	return document.Child(c.NodeState(uuid), "lrm") != nil
+}
+
 // TellFencings sends this node's fencing history to all controllers.
 func (c *Cluster) TellFencings() {
-	c.Send(&wire.Message{FenceHistory: &wire.FenceHistory{
-		Events:      wireEvents(c.Fences.Announced()),
-		Heard:       wireEvents(c.Fences.Heard()),
-		CutOff:      c.AwaitingUnfencing(),
-		ListsCutOff: true,
-	}})
-}
-
-// CutsOff reports whether a device only cuts nodes off from storage or the network, and leaves them running.
-func (c *Cluster) CutsOff(device string) bool {
-	return c.Root != nil && slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool { return d.ID == device && d.Unfences })
-}
-
-// IsHeuristic reports whether a fence device only checks a condition and does not actually fence the target.
-func (c *Cluster) IsHeuristic(device string) bool {
-	return c.Root != nil && slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool { return d.ID == device && d.IsHeuristic() })
-}
-
-// IsWatchdog reports whether a fence device fences by waiting for the target's watchdog.
-func (c *Cluster) IsWatchdog(device string) bool {
-	return c.Root != nil && slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool {
-		return d.ID == device && d.Agent == fencing.WatchdogAgent
-	})
-}
-
-// SendsPills reports whether a fence device fences by writing a poison pill to SBD disks.
-func (c *Cluster) SendsPills(device string) bool {
-	return c.Root != nil && slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool {
-		return d.ID == device && fencing.SendsPills(d.Agent)
-	})
-}
-
-func wireEvents(list []fencing.Event) []wire.FenceEvent {
-	out := make([]wire.FenceEvent, 0, len(list))
-	for _, e := range slices.Backward(list) {
-		out = append(out, wire.FenceEvent(e))
-	}
-	return out
+	c.Send(&wire.Message{FenceHistory: &wire.FenceHistory{Events: c.Fences.History("")}})
 }

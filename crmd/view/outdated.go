@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/crmd/internal/nodes"
+	"github.com/quorate/quorate/crmd/peer"
 )
 
 // cibWait is how long the DC postpones scheduling if its copy of the CIB might be outdated. The delay gives the
@@ -16,23 +16,22 @@ import (
 const cibWait = 10 * time.Second
 
 // A CIBCheck records whether this node's copy of the CIB is known to contain every acknowledged write. Package
-// crmd/local updates the CIBCheck only while the node has quorum and needs the information. The DC needs it, and
-// so does any node that uses self-fencing records (node attributes which state that a node resets itself).
+// crmd/local updates it only on a DC with quorum.
 type CIBCheck struct {
 	// Pending is set while the CIB daemon has not yet said whether the CIB is current. An answer is valid only for
 	// the ring and the CIB document for which it was given.
 	Pending bool
 	// failedSince is when the CIB daemon first failed to confirm that the CIB is current. A confirmation clears it.
-	failedSince nodes.Mark
+	failedSince peer.Mark
 }
 
 // Answered records the CIB daemon's answer.
 func (c *CIBCheck) Answered(current bool, now time.Duration) {
 	switch {
 	case current:
-		c.failedSince = nodes.Mark{}
+		c.failedSince = peer.Mark{}
 	case !c.failedSince.Set:
-		c.failedSince = nodes.MarkAt(now)
+		c.failedSince = peer.MarkAt(now)
 	}
 }
 
@@ -64,8 +63,3 @@ func (c *Cluster) needsMajority() bool {
 	return 2*members > len(c.Quorum.Nodes) && c.Options.Text("no-quorum-policy") != "ignore" &&
 		!slices.Contains(c.Quorum.Flags, "2Node") && !slices.Contains(c.Quorum.Flags, "Qdevice")
 }
-
-// LacksFenceConfig reports whether the fence devices or fencing levels in this node's copy of the CIB are
-// outdated. That is the case if another controller has announced a more recent change to the fencing
-// configuration.
-func (c *Cluster) LacksFenceConfig() bool { return c.FenceConfig.ChangedAfter(c.Version) }

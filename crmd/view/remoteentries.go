@@ -44,27 +44,8 @@ func (c *Cluster) DefinedRemotes() []string {
 // entry in the nodes section if necessary. If the argument description is not empty, the request also stores it in
 // the entry.
 func (c *Cluster) InUseUpdate(name, address, description string) cib.Request {
-	return c.remoteAttrUpdate(name, status.InUseAttr, status.InUseValue(address), description)
-}
-
-// RemoteCutOffAttr is the name of a permanent attribute that marks a remote node as fenced. The fencing might only
-// have revoked the node's storage access. The node might therefore still be running resources that the cluster has
-// recovered elsewhere.
-const RemoteCutOffAttr = "remote-cut-off"
-
-// RemoteCutOffUpdate returns a request that sets [RemoteCutOffAttr] for a remote node.
-func (c *Cluster) RemoteCutOffUpdate(name string) cib.Request {
-	return c.remoteAttrUpdate(name, RemoteCutOffAttr, "true", "")
-}
-
-// IsRemoteCutOff reports whether a remote node has [RemoteCutOffAttr].
-func (c *Cluster) IsRemoteCutOff(name string) bool {
-	return len(attrs.Find(c.Root, attrs.Place{Scope: attrs.ScopeNodes, NodeID: name, Name: RemoteCutOffAttr})) > 0
-}
-
-func (c *Cluster) remoteAttrUpdate(name, attr, value, description string) cib.Request {
-	place := attrs.Place{Scope: attrs.ScopeNodes, NodeID: name, NodeName: name, Name: attr}
-	section, entry := place.Update(c.Root, value)
+	place := attrs.Place{Scope: attrs.ScopeNodes, NodeID: name, NodeName: name, Name: status.InUseAttr}
+	section, entry := place.Update(c.Root, status.InUseValue(address))
 	document.Set(entry, "type", "remote")
 	if description != "" {
 		document.Set(entry, "description", description)

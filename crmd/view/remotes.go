@@ -11,7 +11,6 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
-	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -62,22 +61,10 @@ func (c *Cluster) Holders(remote string) []*peer.Node {
 	})
 }
 
-// UnfencedRival returns the name of a lost node that could fence this partition and then take over this
-// partition's remote nodes. It returns "" if there is no such node. As with [Cluster.Rival], such a node can exist
-// only with two_node or no-quorum-policy=ignore.
-//
-// If fencing is disabled, the result is always "". Otherwise the caller would wait forever for the lost node to be
-// fenced.
-func (c *Cluster) UnfencedRival() string {
-	if c.Rival() == "" || !c.Options.Bool("stonith-enabled") {
-		return ""
-	}
-	for _, n := range c.Peers.All() {
-		if r := c.Record(n); r.Vanished() || r.Is(nodes.Lost) {
-			return n.Name
-		}
-	}
-	return ""
+// IsRemoteConnected reports whether the CIB shows a remote or guest node as connected to a member.
+func (c *Cluster) IsRemoteConnected(name string) bool {
+	remote := c.Remote(name)
+	return remote != "" && document.Get(c.NodeState(remote), "in_ccm") == "true" && len(c.Holders(remote)) > 0
 }
 
 // HistoryOf returns the lrm_resource element of a resource on a node, or nil.

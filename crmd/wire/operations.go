@@ -6,6 +6,7 @@ package wire
 import (
 	"time"
 
+	"github.com/quorate/quorate/crmd/internal/roll"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -24,9 +25,7 @@ type JoinConfirm struct {
 	// to restore these attributes if the CIB has lost them. The member sets the field only if it can verify its own
 	// disk access by querying each of its unfencing devices.
 	Unfenced *Unfencing `codec:",omitempty"`
-	// CutOff is set if a fence device has told the member that it is cut off. The member also records that in the CIB,
-	// but a merge can discard the record.
-	CutOff bool `codec:",omitempty"`
+
 	// Standby is the value that the member's permanent attribute "standby" must get before the member runs resources,
 	// or "".
 	Standby string `codec:",omitempty"`
@@ -44,6 +43,12 @@ type Invoke struct {
 	To     messaging.NodeID
 	Key    string // transition key
 	Action graph.Action
+	// Claim is set for an activation that needs the roll call's consent.
+	Claim *roll.Claim `codec:",omitempty"`
+	// A migrate_to with a claim goes first to the controller of its target, and has Source set to the controller that will run it.
+	// Once the target has pinned the resource, its controller sends the order on, with DC set to the original sender.
+	Source messaging.NodeID   `codec:",omitempty"`
+	DC     messaging.MemberID `codec:",omitempty"`
 }
 
 // An Ack is the result of an action that leaves no record in the CIB.

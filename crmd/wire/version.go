@@ -15,8 +15,8 @@ import (
 
 // The range of protocol versions that this release supports. Release ad9bb27 supports versions 1 to 3.
 const (
-	Oldest = 3
-	Newest = 3
+	Oldest = 4
+	Newest = 4
 )
 
 // handshakeVersion is the version of the messages with which controllers negotiate a version. It never changes.
@@ -54,7 +54,7 @@ func (s Speaks) span() protocol.Range {
 func (s Speaks) Refusal(name string) string {
 	why := Spoken().span().RefusalOf("controller protocol", name, s.span())
 	if s.span().Newest < Oldest {
-		why += "; a running cluster must be upgraded through release ad9bb27"
+		why += "; upgrade all nodes in maintenance mode"
 	}
 	return why
 }

@@ -85,19 +85,6 @@ func (a *Action) StartsExclusive() bool {
 	return a.Operation == "start" && a.isExclusive()
 }
 
-// NeedsCertificate reports whether the action needs a certificate, which is the DC's proof that the action is safe to
-// run. All promotions need a certificate. A start or a migration needs a certificate if the resource must not run on
-// more than one node.
-func (a *Action) NeedsCertificate() bool {
-	switch a.Operation {
-	case "start", "migrate_to", "migrate_from":
-		return a.isExclusive()
-	case "promote":
-		return a.Primitive != nil
-	}
-	return false
-}
-
 func (a *Action) isExclusive() bool {
 	if a.Primitive == nil || a.Primitive.Class == "stonith" || a.OfConnection() {
 		return false

@@ -77,3 +77,9 @@ func (m *Member) Machines() []Machine {
 	}
 	return slices.Sorted(slices.Values(slices.AppendSeq(slices.Collect(maps.Keys(m.table.members)), maps.Keys(m.table.away))))
 }
+
+// HoldsAnything reports whether the executor of this member's own node can hold any resource.
+func (m *Member) HoldsAnything() bool {
+	own := m.accounts[m.self]
+	return len(own.held)+len(own.permits) > 0
+}

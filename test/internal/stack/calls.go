@@ -54,15 +54,15 @@ func (w *writer) next() {
 	switch a := first.(type) {
 	case step.Write:
 		tokens := w.batch(&a)
-		a.Req.ID, a.Req.HeldOnly = id, !a.Durable
+		a.Req.ID, a.Req.HeldOnly = id, true
 		if w.c.w.isTraced() {
 			w.c.w.logf(w.c.m, "write: %s %s %s", a.Req.Op, a.Req.XPath, a.Req.Data)
 		}
-		w.send(tokens, a.Durable, 0, func(s *cibServer, done func(cib.Result, error)) { s.write(a.Req, false, done) })
+		w.send(tokens, 0, func(s *cibServer, done func(cib.Result, error)) { s.write(a.Req, false, done) })
 	case step.Attr:
 		a.Up.ID = id
 		w.c.w.logf(w.c.m, "write: attribute %s of %s = %q", a.Up.Name, a.Up.Node, a.Up.Value)
-		w.send([]step.Token{a.Token}, false, 0, func(s *cibServer, done func(cib.Result, error)) {
+		w.send([]step.Token{a.Token}, 0, func(s *cibServer, done func(cib.Result, error)) {
 			s.setAttr(a.Up, func(_ cib.Result, err error) {
 				done(cib.Result{Version: operation.VersionOf(s.core.Root())}, err)
 			})
@@ -79,16 +79,16 @@ func (w *writer) batch(all *step.Write) []step.Token {
 	return tokens
 }
 
-func (w *writer) send(tokens []step.Token, durable bool, attempt int, submit func(*cibServer, func(cib.Result, error))) {
+func (w *writer) send(tokens []step.Token, attempt int, submit func(*cibServer, func(cib.Result, error))) {
 	c, server := w.c, w.c.m.cib
-	again := func() { c.retry(attempt, func() { w.send(tokens, durable, attempt+1, submit) }) }
+	again := func() { c.retry(attempt, func() { w.send(tokens, attempt+1, submit) }) }
 	answered := func(res cib.Result, err error) {
 		outcome := cib.OutcomeOf(err)
-		if err != nil && (outcome == cib.OutcomeOpen || outcome == cib.OutcomeLater && attempt < maxRefusedWrites && !durable) {
+		if err != nil && (outcome == cib.OutcomeOpen || outcome == cib.OutcomeLater && attempt < maxRefusedWrites) {
 			again()
 			return
 		}
-		if outcome == cib.OutcomeMade && !durable {
+		if outcome == cib.OutcomeMade {
 			err = nil
 		}
 		for _, t := range tokens {

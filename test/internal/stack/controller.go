@@ -64,8 +64,8 @@ func startController(p *process) *controller {
 	p.m.controllerBoot = p.m.bootID()
 	c.connect(messagingDaemon, 0, func() {
 		cfg := view.DefaultConfig(c.m.id, c.m.name, c.w.newID)
-		cfg.Cluster, cfg.NodeLimit = "stack", 2*c.m.cpus
-		cfg.BootID, cfg.BootAge, cfg.Lease = c.m.bootID(), c.w.now-c.m.bootedAt, c.m.lease
+		cfg.Cluster = "stack"
+		cfg.BootID, cfg.Lease = c.m.bootID(), c.m.lease
 		if c.m.name == c.w.cfg.line.text("start-standby", "") && c.m.startStateDoneAt != c.m.bootID() {
 			cfg.StartStandby = "on"
 		}

@@ -1,0 +1,111 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package guard
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/crmd/internal/terms"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
+)
+
+// owed returns the terms that this node has to honor. As an exception, an administrator can run a lone node by disabling
+// fencing, unless its watchdog already guards a resource.
+func (g *Guard) owed() terms.Terms {
+	if g.Root != nil && !g.UsesFencing() && !g.Quorum.Quorate && (g.watchdog.armed == 0 || !g.HoldsAnything()) {
+		return terms.Terms{}
+	}
+	// A node that has been removed from the cluster is owed nothing. The list is complete only with a view of the ring.
+	return g.Terms.Owed(func(name string) bool { return !g.HaveQuorum || g.Peers.ByName(name) != nil })
+}
+
+// Creditors returns the absent nodes that rely on this node's terms. While there are any, this node cannot leave resources
+// running without being reset.
+func (g *Guard) Creditors() (names []string) {
+	for _, n := range g.Peers.All() {
+		if !n.Online() && g.Terms.Owed(func(name string) bool { return strings.EqualFold(name, n.Name) }) != (terms.Terms{}) {
+			names = append(names, n.Name)
+		}
+	}
+	return names
+}
+
+// wantedTerms returns the terms to announce. A method that has not been tried since the controller started keeps its terms.
+func (g *Guard) wantedTerms(owed terms.Terms) (t terms.Terms) {
+	// When a cluster in maintenance is stopped node by node, the last nodes lose quorum and must not be reset.
+	if g.isDetaching || !g.Quorum.Quorate && g.hadUnmanaged && len(g.Creditors()) == 0 {
+		return t
+	}
+	switch w, wanted := &g.watchdog, g.wantedTimeout(); {
+	case wanted == 0 || w.hasFailed():
+	case w.armed > 0:
+		t.Watchdog, t.Lease = max(wanted, w.armed), LeaseLength(g.Timeouts)
+	default:
+		t.Watchdog, t.Lease = owed.Watchdog, owed.Lease
+	}
+	t.SBD = g.isWatchingSBD() || owed.SBD && !g.sbd.hasAnswered
+	return t
+}
+
+// offerTerms announces this node's terms to the members, if they have changed or a round has begun.
+func (g *Guard) offerTerms() {
+	if !g.isTicking || !g.Roll.HasAllReports() {
+		return
+	}
+	if g.termsRound != g.Rounds {
+		var members []string
+		for _, n := range g.Peers.All() {
+			if n.ID != g.Cfg.Self && g.Roll.IsPresent(view.Machine(n)) {
+				members = append(members, strings.ToLower(n.Name))
+			}
+		}
+		if slices.Contains(members, "") {
+			return // The name arrives with the member's vote.
+		}
+		g.termsRound = g.Rounds
+		g.Terms.Enter(g.Round, members)
+	}
+	owed := g.owed()
+	if wanted := g.wantedTerms(owed); wanted != owed || owed != (terms.Terms{}) {
+		g.Terms.Offer(wanted)
+	}
+}
+
+// Detach makes this node give up its terms, because the controller is about to exit and leave resources running.
+func (g *Guard) Detach(isDetaching bool) { g.isDetaching = isDetaching }
+
+// MayDepart reports whether the controller can exit without further delay. If any resource may be unmanaged, the node first
+// forgets the other nodes' terms, so that those nodes can detach after it.
+func (g *Guard) MayDepart() bool {
+	isOwedToMember := g.Terms.Owed(func(name string) bool {
+		n := g.Peers.ByName(name)
+		return n != nil && n.Online()
+	}) != terms.Terms{}
+	if g.isDetaching && isOwedToMember {
+		return false
+	}
+	if g.hadUnmanaged = g.hadUnmanaged || g.mayHaveUnmanaged(); g.hadUnmanaged && g.isTicking {
+		g.Terms.ForgetAll()
+	}
+	return !g.Terms.IsBusy()
+}
+
+// Depart fills in what becomes of the watchdog and the SBD watcher when the controller exits. They stay in force if this node
+// leaves resources running while it still owes terms.
+func (g *Guard) Depart(exit *step.LeaveGroup) {
+	var owed terms.Terms
+	if g.isDetaching {
+		owed = g.owed()
+	}
+	if owed != (terms.Terms{}) {
+		g.Log(step.Error, "the watchdog stays armed and will reset this machine, because resources are still active here and "+
+			"other nodes still rely on it", "absent", strings.Join(g.Creditors(), " "))
+	}
+	exit.Disarm = owed.Watchdog == 0 && g.releaseWatchdog()
+	exit.KeepSBD = owed.SBD
+	// A node that no longer reads its SBD slot frees the slot, so that no pill counts for a service that was started by hand.
+	exit.Detached = g.isDetaching || g.hadUnmanaged && !g.Roll.IsOpen()
+}
