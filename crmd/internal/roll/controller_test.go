@@ -336,7 +336,7 @@ func (w *world) advanceJob(n *node, j *job) {
 	}
 	j.hasActed = true
 	if i := slices.Index(w.names, j.target); i >= 0 {
-		if o := w.nodes[i]; o.hasNoLease && o.IsSealed() && len(o.Own(o.name, "")) == 0 {
+		if o := w.nodes[i]; o.hasNoLease && o.IsSealed() && !o.HoldsAnything() {
 			w.note("outwait", o.name)
 			w.counts["fencings without a reset"]++
 			w.follow(w.model.outwait(&w.state, i), "a fencing without a reset")

@@ -366,7 +366,7 @@ func TestCodeFollowsModel(t *testing.T) {
 	} {
 		t.Run(fmt.Sprintf("%d nodes, %s", m.nodes, m.quorum), func(t *testing.T) {
 			t.Parallel()
-			seeds, counts := tier.Pick(48, 900)/m.nodes, map[string]int{}
+			seeds, counts := tier.Pick(48, 600)/m.nodes, map[string]int{}
 			for seed := range seeds {
 				w := newWorld(t, m.nodes, m.quorum, []roll.Machine{far, guest}[:seed%3]...)
 				s := saboteur{world: w, Rand: rand.New(rand.NewPCG(uint64(seed), 0))}

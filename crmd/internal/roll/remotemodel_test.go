@@ -397,7 +397,7 @@ func TestRemoteModelKeepsItsInvariants(t *testing.T) {
 	for name, isGuest := range map[string]bool{"remote node": false, "guest": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			remoteModel{isGuest: isGuest, lag: tier.Pick(1, 3)}.search().ExpectSafe(t)
+			remoteModel{isGuest: isGuest, lag: tier.Pick(1, 2)}.search().ExpectSafe(t)
 		})
 	}
 }

@@ -199,7 +199,8 @@ func TestModelKeepsItsInvariants(t *testing.T) {
 	}
 }
 
-// Each rule is needed: without it, the search finds two copies of the resource.
+// Each rule is needed: without it, the search finds two copies of the resource. For one rule, that takes so long that the
+// search stops at the first broken invariant.
 func TestModelRunsTwiceWithoutAnyOneRule(t *testing.T) {
 	t.Parallel()
 	models := map[string]model{"two sides of three nodes have the vote": {nodes: 3, quorum: always}}
@@ -227,6 +228,9 @@ func TestModelRunsTwiceWithoutAnyOneRule(t *testing.T) {
 				}
 				return ""
 			}}
+			if m.mutant == believesHearsay {
+				se.violation = m.brokenInvariant
+			}
 			what := se.run()
 			if what == "" {
 				t.Errorf("no violation in %d states", len(se.visits))

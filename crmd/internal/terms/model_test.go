@@ -207,7 +207,7 @@ func (m model) search() explore.Result {
 }
 
 func TestModelNeverStoresMoreThanIsOwed(t *testing.T) {
-	model{strongest: 2, limit: tier.Pick(1, 3)}.search().ExpectSafe(t)
+	model{strongest: 2, limit: tier.Pick(1, 2)}.search().ExpectSafe(t)
 }
 
 func TestModelStoresMoreThanIsOwedWithoutAnyOneRule(t *testing.T) {

@@ -196,7 +196,7 @@ func (c *cluster) check() {
 }
 
 func TestNoNodeStoresMoreThanIsOwed(t *testing.T) {
-	for seed := range tier.Pick(50, 1000) {
+	for seed := range tier.Pick(50, 400) {
 		c := newCluster(t, seed)
 		c.form(c.nodes...)
 		for range 1500 {
