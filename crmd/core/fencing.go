@@ -65,6 +65,7 @@ func (c *Core) onFenceEvent(e fencing.Event) {
 func (c *Core) onFenceHistory(from messaging.MemberID, h *wire.FenceHistory) {
 	v := c.view
 	v.Fences.Merge(h.Events)
+	v.Fences.MergeSwitchOns(v.Now.Mono, h.SwitchOns)
 	if from == v.DC && c.dc == nil && v.Fences.KnowsMore(h.Events) {
 		v.TellFencings()
 	}

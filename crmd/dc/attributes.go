@@ -4,6 +4,8 @@
 package dc
 
 import (
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/cib"
@@ -12,6 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/messaging"
 )
 
 // This file manages the lifetime of transient attributes, which belong to one incarnation of a node. A node that
@@ -84,6 +87,9 @@ func (s *nodeStates) cancelExpiry(n *peer.Node, req *wire.JoinRequest) {
 // expireAttributes deletes the transient attributes of nodes that have not rejoined within
 // the grace period.
 func (s *nodeStates) expireAttributes() {
+	maps.DeleteFunc(s.attributes, func(id messaging.NodeID, _ *attributeLife) bool {
+		return !slices.ContainsFunc(s.Peers.All(), func(n *peer.Node) bool { return n.ID == id })
+	})
 	for _, n := range s.Peers.All() {
 		a := s.lifeOf(n)
 		if !a.expiry.Set || a.expiry.At > s.Now.Mono {

@@ -47,7 +47,7 @@ func (d *Controller) CIBChanged(s view.Scope, diffs []view.Difference) {
 	}
 	d.transitions.onStatusChanged(diffs)
 	d.joins.recoverErasedHistories(diffs)
-	if !s.Routine {
+	if s.Config || !s.Routine {
 		d.states.markDirty()
 	}
 	d.writer.runCallbacks(false)

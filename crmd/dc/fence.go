@@ -64,7 +64,7 @@ func (f *fencer) fireFencing(a *graph.Action) {
 	case action == "on" && f.postponeUnfencing(a):
 		f.transitions.skipAction(a)
 		return
-	case action != "on" && n != nil && f.Roll.IsDown(view.Machine(n)):
+	case action != "on" && n != nil && f.Roll.IsDown(view.Machine(n)) && !f.states.isPendingTooLong(n):
 		f.Log(step.Info, "not fencing a node, because it is known to be down", "target", target)
 		f.states.markDown(n, f.transitions.confirmLater(a))
 		return
@@ -86,7 +86,7 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		Timeout: f.Options.Duration("stonith-timeout"), Delay: delayOf(a),
 	}
 	if n != nil {
-		req.BootID, req.Member = n.BootID, n.Member
+		req.BootID, req.Member, req.IsPending = n.BootID, n.Member, f.states.isPendingTooLong(n)
 	}
 	if action == "on" {
 		f.unfenceIDs[strings.ToLower(target)] = req.ID

@@ -61,6 +61,9 @@ func (c *claims) unseenHolds(root *etree.Element) map[string][]string {
 		if document.Get(state, "remote_node") == "true" {
 			m = roll.Remote(uuid)
 		}
+		if !c.Roll.IsPresent(m) {
+			continue
+		}
 		histories := map[string]*etree.Element{}
 		for r := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {
 			histories[document.ID(r)] = r

@@ -40,6 +40,8 @@ func (s *nodeStates) desiredState(n *peer.Node) [][2]string {
 			phase = "pending"
 		case join.None:
 		}
+	case s.UsesFencing() && s.MayRunResources() && (s.IsExpectedDown(n) && s.holdsManaged(n) || s.isPendingTooLong(n)):
+		expected = "member"
 	case s.IsExpectedDown(n):
 		if expected = "down"; s.UsesFencing() && (isOverdue || s.Roll.IsDown(view.Machine(n))) {
 			inRing = "false"
@@ -60,12 +62,21 @@ func (s *nodeStates) desiredState(n *peer.Node) [][2]string {
 // pendingLimit returns how long a ring member's controller may take to start. One that never starts must not block the cluster.
 func (s *nodeStates) pendingLimit() time.Duration { return s.Options.Duration("dc-deadtime") }
 
+// isPendingTooLong reports whether node-pending-timeout calls for the fencing of a ring member whose controller has not started.
+func (s *nodeStates) isPendingTooLong(n *peer.Node) bool {
+	limit := s.Options.Duration("node-pending-timeout")
+	return limit > 0 && n.Ring && !n.HasExited && n.Missing.Set && s.Now.Mono >= n.Missing.At+limit
+}
+
 // setMissingTimer sets the timer for the next node whose controller becomes overdue, or whose crash loop ends.
 func (s *nodeStates) setMissingTimer() {
 	var times []time.Duration
 	for _, n := range s.Peers.All() {
 		if n.Ring && n.Missing.Set && !s.Roll.IsDown(view.Machine(n)) {
 			times = append(times, n.Missing.At+s.pendingLimit())
+		}
+		if n.Ring && n.Missing.Set {
+			times = append(times, n.Missing.At+s.Options.Duration("node-pending-timeout"))
 		}
 		if n.Online() && s.IsCrashLooping(n) {
 			times = append(times, n.StableAt())

@@ -91,6 +91,11 @@ func (r *Runner) confirm(j *job) {
 		return
 	case j.Job.Action == "on", target == "":
 		r.succeed(j, nil)
+	case n != nil && j.returnedIn > 0 && !n.Ring && !j.MayCutOff && !j.fencesItself():
+		// The target has come and gone, and the device may have acted before or after that. The DC fences it again.
+		r.succeed(j, n)
+		r.end(j)
+		return
 	case n == nil, !isMember && r.isHarmless(j, n):
 		r.Roll.Succeed(j.entry)
 		r.succeed(j, n)
@@ -114,7 +119,7 @@ func (r *Runner) isHarmless(j *job, n *peer.Node) bool {
 		return hasStopped || r.MayHaveRivals() || r.hasOutlasted(j, lease)
 	}
 	// A client needs the machine to be gone, because it may depend on programs that the cluster does not control.
-	return j.hasLeftRing || j.Job.IsPlanned() && (hasStopped || j.fencesItself())
+	return j.hasLeftRing && !(n.Ring && j.Job.Action == "off") || j.Job.IsPlanned() && (hasStopped || j.fencesItself())
 }
 
 // hasComeBack reports whether the target has a new controller that has given a sign of life since the devices answered. One

@@ -244,7 +244,7 @@ func (r *Runner) whyUnneeded(j *job) string {
 		return cmp.Or(j.recall, r.whyNotSwitchOn(j))
 	case n != nil && n.Online() && n.HasRebootedSince(req.BootID) && !isPowerOff && !(j.UsesWatchdog && j.isHeard):
 		return req.Target + " has restarted since the request, and no device confirmed the fencing"
-	case j.hasActed:
+	case j.hasActed && (!j.MayCutOff || slices.ContainsFunc(j.steps, func(s fencing.Step) bool { return s.Restores })):
 		return "" // The level runs to its end, so that it leaves no outlet off.
 	case j.recall != "":
 		return j.recall
@@ -253,7 +253,7 @@ func (r *Runner) whyUnneeded(j *job) string {
 	case req.IsPlanned() && n != nil && n.Online() && n.Member != req.Member && !r.IsCrashLooping(n) && !(j.UsesWatchdog && n.HasRebootedSince(req.BootID)):
 		return req.Target + " is a member of the cluster again"
 
-	case req.IsPlanned() && n != nil && r.Roll.IsDown(view.Machine(n)):
+	case req.IsPlanned() && n != nil && r.Roll.IsDown(view.Machine(n)) && !req.IsPending:
 		return req.Target + " has shut down or has been fenced since the request"
 	case (req.IsPlanned() || j.MayCutOff) && (n == nil || !n.Ring) && !r.Quorum.Quorate && !r.IgnoresQuorum():
 		return "this partition has no quorum, and " + req.Target + " may belong to a partition that has quorum"
@@ -357,6 +357,10 @@ func (r *Runner) endStep(j *job) {
 	j.hasActed = j.hasActed || !j.steps[0].Device.IsHeuristic()
 	if j.steps = j.steps[1:]; len(j.steps) > 0 {
 		j.dueAt = r.Now.Mono + r.delayOf(j)
+		if j.Job.Action == "on" { // The other nodes wait for one device if this node is lost.
+			j.isHeard = false
+			r.announce(j)
+		}
 	}
 }
 

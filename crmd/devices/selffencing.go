@@ -36,7 +36,7 @@ func (r *Runner) checkTerms(j *job) error {
 		case n.HasExited && !j.Job.IsPlanned():
 			// The terms hold only while the node has resources, but a client may need a real reset.
 			why = n.Name + " has stopped its cluster stack, so it will not reset itself; switch it off, and run stonith_admin --confirm " + n.Name
-		case !n.Ring && !r.Quorum.Quorate && !r.MayHaveRivals() && j.Phase == fencing.Waiting:
+		case !n.Ring && !r.Quorum.Quorate && !r.Terms.Of(strings.ToLower(n.Name)).Rivals && j.Phase == fencing.Waiting:
 			why = r.Cfg.Name + " has no quorum, so it cannot rely on " + n.Name + " to reset itself: " +
 				"restore quorum, or switch that node off and confirm that it is down with stonith_admin --confirm"
 		}

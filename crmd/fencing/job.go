@@ -26,6 +26,8 @@ type Request struct {
 	// had no controller.
 	BootID string
 	Member messaging.MemberID
+	// IsPending is set if the target has exceeded node-pending-timeout, and is fenced although it holds nothing.
+	IsPending bool
 }
 
 // IsPlanned reports whether the request comes from a transition graph.

@@ -156,7 +156,7 @@ func (l *Log) Note(now time.Duration, s Status) {
 		l.jobs = append(l.jobs, s)
 	}
 	if s.Phase == Running && s.Job.Action == "on" {
-		l.switchOns[s.Job.ID] = switchOn{s.Job.Target, now + s.Job.Timeout*time.Duration(len(s.Job.Devices))}
+		l.switchOns[s.Job.ID] = switchOn{s.Job.Target, now + s.Job.Timeout}
 	}
 }
 
@@ -189,4 +189,22 @@ func (l *Log) ResetFailures(target string) { delete(l.failures, backoffKeyOf("of
 // KeepFailuresOf does the same for every node that is not in the given set of lowercase names.
 func (l *Log) KeepFailuresOf(targets map[string]bool) {
 	maps.DeleteFunc(l.failures, func(key backoffKey, _ failureStreak) bool { return !key.on && !targets[key.target] })
+}
+
+// SwitchOns returns, by target, how much longer an "on" action of a lost runner may be running.
+func (l *Log) SwitchOns(now time.Duration) map[string]time.Duration {
+	left := map[string]time.Duration{}
+	for _, on := range l.switchOns {
+		if !slices.ContainsFunc(l.jobs, func(s Status) bool { return s.Job.Target == on.target }) && on.until > now {
+			left[on.target] = max(left[on.target], on.until-now)
+		}
+	}
+	return left
+}
+
+// MergeSwitchOns adds the result of another node's [Log.SwitchOns].
+func (l *Log) MergeSwitchOns(now time.Duration, left map[string]time.Duration) {
+	for target, d := range left {
+		l.switchOns[target] = switchOn{target, max(l.switchOns[target].until, now+d)}
+	}
 }

@@ -69,13 +69,12 @@ func (g *Guard) tendSBD() bool {
 }
 
 // isSafeFromPills reports whether no job that can succeed is fencing this node. The members announce their jobs before their
-// reports. Another partition can have a job only if it has quorum too, and is then not accounted for. A node without CIB
-// updates may have missed the change of options that allows it.
+// reports. Another partition can have a job only if it has quorum too or this node's terms allow it, and is then not accounted for.
 func (g *Guard) isSafeFromPills() bool {
 	isTarget := func(s fencing.Status) bool {
 		return s.Job.Action != "on" && strings.EqualFold(s.Job.Target, g.Cfg.Name)
 	}
-	mayHaveRival := (g.MayHaveRivals() || g.Stale) && !g.Roll.IsComplete(g.ClusterNodes())
+	mayHaveRival := (g.MayHaveRivals() || g.owed().Rivals) && !g.Roll.IsComplete(g.ClusterNodes())
 	return !g.IsFenced && g.Roll.HasAllReports() && !mayHaveRival && !slices.ContainsFunc(g.Fences.Jobs(), isTarget) &&
 		g.Now.Mono < min(g.lease.until, g.lease.from+maxQuorumProofAge)
 }

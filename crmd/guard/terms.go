@@ -8,8 +8,10 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/crmd/internal/terms"
+	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/messaging"
 )
 
 // owed returns the terms that this node has to honor. As an exception, an administrator can run a lone node by disabling
@@ -47,6 +49,7 @@ func (g *Guard) wantedTerms(owed terms.Terms) (t terms.Terms) {
 		t.Watchdog, t.Lease = owed.Watchdog, owed.Lease
 	}
 	t.SBD = g.isWatchingSBD() || owed.SBD && !g.sbd.hasAnswered
+	t.Rivals = t.SBD && g.MayHaveRivals()
 	return t
 }
 
@@ -77,8 +80,9 @@ func (g *Guard) offerTerms() {
 // Detach makes this node give up its terms, because the controller is about to exit and leave resources running.
 func (g *Guard) Detach(isDetaching bool) { g.isDetaching = isDetaching }
 
-// MayDepart reports whether the controller can exit without further delay. If any resource may be unmanaged, the node first
-// forgets the other nodes' terms, so that those nodes can detach after it.
+// MayDepart reports whether the controller can exit without further delay. The node first forgets the other nodes' terms,
+// so that those nodes can detach while it is away. It keeps them if the whole cluster is stopping outside a maintenance, because it
+// may have to fence an absent node at the next start.
 func (g *Guard) MayDepart() bool {
 	isOwedToMember := g.Terms.Owed(func(name string) bool {
 		n := g.Peers.ByName(name)
@@ -87,7 +91,7 @@ func (g *Guard) MayDepart() bool {
 	if g.isDetaching && isOwedToMember {
 		return false
 	}
-	if g.hadUnmanaged = g.hadUnmanaged || g.mayHaveUnmanaged(); g.hadUnmanaged && g.isTicking {
+	if g.hadUnmanaged = g.hadUnmanaged || g.mayHaveUnmanaged(); g.isTicking && (g.hadUnmanaged || g.isOutlived()) {
 		g.Terms.ForgetAll()
 	}
 	return !g.Terms.IsBusy()
@@ -108,4 +112,11 @@ func (g *Guard) Depart(exit *step.LeaveGroup) {
 	exit.KeepSBD = owed.SBD
 	// A node that no longer reads its SBD slot frees the slot, so that no pill counts for a service that was started by hand.
 	exit.Detached = g.isDetaching || g.hadUnmanaged && !g.Roll.IsOpen()
+}
+
+// isOutlived reports whether the nodes that are not stopping will keep quorum.
+func (g *Guard) isOutlived() bool {
+	stays := func(n *peer.Node) bool { return n.ID != g.Cfg.Self && n.Online() && !n.IsStopping }
+	return g.MayHaveRivals() && slices.ContainsFunc(g.Peers.All(), stays) ||
+		g.ExcludesOthers(func(id messaging.NodeID) bool { return stays(g.Peers.Get(id)) })
 }

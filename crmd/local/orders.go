@@ -126,7 +126,12 @@ func (l *Node) whyRefuse(from messaging.MemberID, a *graph.Action, isLocal bool)
 }
 
 // OnHolds handles an update from this node's executor.
-func (l *Node) OnHolds(u hold.Update) { l.Roll.OnUpdate(l.id, u) }
+func (l *Node) OnHolds(u hold.Update) { l.noteHolds(l.id, u) }
+
+func (l *Node) noteHolds(m roll.Machine, u hold.Update) {
+	l.Roll.OnUpdate(m, u)
+	l.arrivals.isDue = l.arrivals.isDue || slices.ContainsFunc(u.Holds, func(h hold.Hold) bool { return h.Role == hold.Incoming })
+}
 
 // machines returns this node, and the remote nodes with which it has a session.
 func (l *Node) machines() []*machine {

@@ -178,7 +178,7 @@ func (l *Node) OfRemote(on step.Machine, ev step.Event) {
 	case step.LRMSnapshot:
 		l.onRemoteSnapshot(r, ev.Snapshot)
 	case step.Holds:
-		l.Roll.OnUpdate(r.id, ev.Update)
+		l.noteHolds(r.id, ev.Update)
 	case step.LRMResult:
 		r.LRMResult(ev.Result)
 	case step.GotMetadata:

@@ -25,6 +25,8 @@ var errWithdrawn = errors.New("crmd: this node withdrew from the cluster because
 func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	switch {
 	case l.leaving || l.IsFenced || l.Root == nil:
+	case l.UsesFencing() && l.Options.Bool("maintenance-mode"):
+		return true // An administrator may start anything here, and no probe would find it.
 	case !l.HoldsAnything() && (!l.anyActive() || l.UsesFencing()):
 		l.Log(step.Error, "leaving the cluster until the failed local daemons are working again", "daemons", daemons)
 		l.leaveWith("no resources run on this node, and these daemons are unusable: "+daemons, fmt.Errorf("%w: %s", errWithdrawn, daemons))

@@ -249,5 +249,5 @@ func (c *Cluster) HasHistory(uuid string) bool {
 
 // TellFencings sends this node's fencing history to all controllers.
 func (c *Cluster) TellFencings() {
-	c.Send(&wire.Message{FenceHistory: &wire.FenceHistory{Events: c.Fences.History("")}})
+	c.Send(&wire.Message{FenceHistory: &wire.FenceHistory{Events: c.Fences.History(""), SwitchOns: c.Fences.SwitchOns(c.Now.Mono)}})
 }

@@ -134,7 +134,10 @@ type Shutdown struct{ To messaging.NodeID }
 type FenceRecall struct{ ID, Why string }
 
 // A FenceHistory sends the fencing history to nodes that have just joined.
-type FenceHistory struct{ Events []fencing.Event }
+type FenceHistory struct {
+	Events    []fencing.Event
+	SwitchOns map[string]time.Duration // see [fencing.Log.SwitchOns]
+}
 
 // A FenceForget makes all nodes delete a target's finished fencing operations from their history. An empty Target
 // means all targets.

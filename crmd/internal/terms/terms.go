@@ -17,12 +17,16 @@ type Terms struct {
 	Lease    time.Duration `json:",omitzero"`
 	// SBD is set if the node obeys the poison pills in its slot.
 	SBD bool `json:",omitzero"`
+	// Rivals is set if the node expects pills even from a partition without quorum, and so needs its disks while a node is absent.
+	Rivals bool `json:",omitzero"`
 }
 
 // And returns the weakest terms that imply both t and o.
 func (t Terms) And(o Terms) Terms {
 	least := func(a, b time.Duration) time.Duration { return min(cmp.Or(a, b), cmp.Or(b, a)) }
-	return Terms{Watchdog: least(t.Watchdog, o.Watchdog), Lease: least(t.Lease, o.Lease), SBD: t.SBD || o.SBD}
+	return Terms{
+Watchdog: least(t.Watchdog, o.Watchdog), Lease: least(t.Lease, o.Lease), SBD: t.SBD || o.SBD, Rivals: t.Rivals || o.Rivals,
+}
 }
 
 // A File is what a node keeps on disk. Both maps are keyed by the lowercase names of nodes.

@@ -93,6 +93,8 @@ func (w *world) findFencingBlock(m *machine, able []*machine) *block {
 		return &block{"no device fences " + m.name, remedy}
 	case (w.cfg.fencing == "watchdog" || w.cfg.hasSBD()) && w.mayLackWatchdog(m, able) && strings.Contains(text, "stonith_admin --confirm"):
 		return &block{m.name + " may not reset itself", remedy}
+case w.cfg.twoNode() && w.cfg.hasStorage() && len(able) == 1 && strings.Contains(text, "stonith_admin --confirm "+m.name):
+return &block{m.name + " is absent and may have the disks", remedy}
 	}
 	return nil
 }

@@ -173,8 +173,9 @@ func (w *world) whenAgentEnds(run agentStart, f func()) {
 // reflects the time at which the fence agent starts, so it can be outdated when it arrives.
 func (c *controller) checkAccess(a step.CheckAccess) {
 	w, d := c.w, c.w.cfg.device(a.Device.ID)
+	target := w.machine(a.Target)
 	answer := step.AccessChecked{Token: a.Token, Device: d.name, Err: c.checkDevice(d)}
-	answer.IsCutOff = answer.Err == nil && !d.isOn(c.m)
+	answer.IsCutOff = answer.Err == nil && !d.isOn(target)
 	takes := w.randomBetween(50*time.Millisecond, time.Second)
 	switch cmp.Or(c.pathFault(d.name), d.faultAt(w.now)) {
 	case "slow":
@@ -182,7 +183,7 @@ func (c *controller) checkAccess(a step.CheckAccess) {
 	case "hangs":
 		takes = fencer.AskTimeout
 	}
-	w.logf(c.m, "the fence agent starts: status of %s with %s", c.m.name, d.name)
+	w.logf(c.m, "the fence agent starts: status of %s with %s", target.name, d.name)
 	c.after(takes, func() { c.deliver(answerStream, answer) })
 }
 
