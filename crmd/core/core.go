@@ -81,7 +81,7 @@ func (c *Core) proceed() {
 	c.guard.Proceed()
 	c.confirmQuorum()
 	c.calls.Proceed()
-	var block string
+	block := c.awaitUpgrade()
 	var delay time.Duration
 	if c.dc != nil {
 		c.proceedAsDC()

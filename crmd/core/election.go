@@ -56,7 +56,7 @@ func (c *Core) ownVote() *wire.Vote {
 	v := c.view
 	vote := &wire.Vote{
 		Round: v.Election.Round(), Name: v.Cfg.Name, FeatureSet: history.FeatureSet, Uptime: v.Now.Mono - v.Started,
-		DC: c.dc != nil, Boot: v.Boot, BootID: v.Cfg.BootID,
+		DC: c.dc != nil, Boot: v.Boot, BootID: v.Cfg.BootID, Older: v.Speakers.Older(),
 	}
 	if self := v.Peers.Find(v.Cfg.Self); self != nil && self.Name != "" {
 		vote.Name = self.Name // A reload of corosync.conf may have renamed this node.
@@ -125,11 +125,14 @@ func (c *Core) applyElectionResult(winner messaging.MemberID) {
 	v := c.view
 	v.Emit(step.StopTimer{Name: timerElection})
 	v.Emit(step.Note{What: "election"})
+	if why := c.whyUpgradeBlocks(); why != "" {
+		c.refuseOlderMembers(why)
+		return
+	}
 	was, wasDC := v.DC, c.dc != nil
 	c.setDC(winner, "elected")
 	switch {
 	case winner == v.Member && wasDC:
-
 		c.dc.OfferNewcomers()
 	case winner == v.Member:
 		c.becomeDC()
@@ -231,7 +234,6 @@ func (c *Core) proceedAsDC() {
 // becomeDC starts the DC role on this node.
 func (c *Core) becomeDC() {
 	v := c.view
-
 	v.Seen.FollowResults(v.Root)
 	c.daemons.runFailed = 0
 	c.dc = dc.New(v)
@@ -247,7 +249,6 @@ func (c *Core) setDC(member messaging.MemberID, cause string) {
 			name = n.Name
 		}
 		v.Log(step.Info, "dc changed", "dc", name, "cause", cause)
-
 	}
 	v.DC = member
 	if c.dc != nil && (member != v.Member || member == (messaging.MemberID{})) {

@@ -22,9 +22,6 @@ func (c *Core) onMessage(ev step.Message) {
 	}
 
 	c.recordSenderInfo(from, n, m)
-	if c.view.Speakers.IsIncompatible(from) && !m.IsHandshake() {
-		return
-	}
 	switch {
 	case m.Vote != nil:
 		c.onVote(from, n, m.Vote)
@@ -113,6 +110,7 @@ func (c *Core) recordSenderInfo(from messaging.MemberID, n *peer.Node, m *wire.M
 	switch {
 	case m.Vote != nil:
 		speakers.Heard(from, m.Vote.Speaks)
+		c.learnOlderNodes(m.Vote.Older)
 		n.Identify(m.Vote.BootID, m.Vote.Boot)
 	case m.Offer != nil:
 		speakers.Heard(from, m.Offer.Speaks)

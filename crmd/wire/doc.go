@@ -15,7 +15,7 @@
 //	group.Members(change.Members)         // at each configuration change
 //	group.Heard(from, vote.Speaks)        // for each Vote, Offer, JoinRequest and JoinAck
 //	m.V = group.Version()                 // for each message that is sent
-//	if group.Version() >= 4 { … }         // before using a feature of version 4
+//	if group.Version() >= 5 { … }         // before using a feature of version 5
 //	why := request.Speaks.Refusal(name)   // the DC refuses a node without a common version
 //
 // To add a message type or a field, give it the tag since:"N", where N is the value of Newest. If the latest
@@ -25,13 +25,13 @@
 // type. The sender therefore needs a fallback.
 //
 // Vote, NewRound, Force, Offer, Announce, JoinRequest and JoinAck are exchanged before a version is agreed. They
-// always have version 1, regardless of V, so that every release can read them. Their fields are never removed, and
+// always have version 1, regardless of V, so that every release can read them. Their fields keep their meaning, and
 // new fields are always sent.
 //
 // When a controller joins the group, the existing members do not learn its versions at once. Until they do, they
 // might send messages in a version that the new controller does not support. The new controller discards those
 // messages, and receives the current state during its join.
 //
-// A member without a common version takes part in elections, so that all members agree on one DC. It cannot join, and
-// its other messages are ignored; see [Speakers.IsIncompatible].
+// A member without a common version cannot join, and only its handshake messages are read. If it is older, it loses every
+// election (see [Outvote]), and the cluster waits for its upgrade (see [Speakers.Older]).
 package wire

@@ -6,14 +6,16 @@ package wire
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
+	"slices"
 	"strconv"
 
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// The range of protocol versions that this release supports. Release ad9bb27 supports versions 1 to 3.
+// The range of protocol versions that this release supports.
 const (
 	Oldest = 4
 	Newest = 4
@@ -32,9 +34,12 @@ func (m *Message) IsHandshake() bool {
 var ErrLater = errors.New("wire: some controllers do not support this message type")
 
 // Speaks is the range of protocol versions that a controller supports. The zero value means version 1 only.
+//
+// Release ad9bb27 has other keys for its range, so each side reads the other's as zero. That is intended: ad9bb27 expects
+// an answer from any peer with a later version before it disarms its watchdog, and would reset a node that is being upgraded.
 type Speaks struct {
-	Min int `codec:"min,omitempty"`
-	Max int `codec:"max,omitempty"`
+	Min int `codec:"oldest,omitempty"`
+	Max int `codec:"newest,omitempty"`
 }
 
 // Spoken returns the range of versions that this release supports.
@@ -52,11 +57,7 @@ func (s Speaks) span() protocol.Range {
 // range s. If there is a common version, Refusal returns "". Otherwise it returns a message that says which node
 // to upgrade. The message begins with a verb, so the caller has to put the node's name in front.
 func (s Speaks) Refusal(name string) string {
-	why := Spoken().span().RefusalOf("controller protocol", name, s.span())
-	if s.span().Newest < Oldest {
-		why += "; upgrade all nodes in maintenance mode"
-	}
-	return why
+	return Spoken().span().RefusalOf("controller protocol", name, s.span())
 }
 
 // Speakers tracks which protocol versions each member of the controllers' group supports. The zero value has no
@@ -64,6 +65,8 @@ func (s Speaks) Refusal(name string) string {
 type Speakers struct {
 	said    map[messaging.MemberID]Speaks
 	members []messaging.MemberID
+	// older holds the nodes whose latest controller supports only versions below [Oldest]. An entry outlasts the membership.
+	older map[messaging.NodeID]bool
 }
 
 // Members sets the members of the group and forgets the versions of former members.
@@ -79,12 +82,26 @@ func (s *Speakers) Members(now []messaging.MemberID) {
 
 // Heard records the versions that a member announced in a vote or a join message.
 func (s *Speakers) Heard(from messaging.MemberID, r Speaks) {
-	for _, m := range s.members {
-		if m == from {
-			s.said[from] = r
-		}
+	if slices.Contains(s.members, from) {
+		s.said[from] = r
+		s.SetOlder(from.Node, r.Max < Oldest)
 	}
 }
+
+// SetOlder records whether a node has a release that is too old to work with this one.
+func (s *Speakers) SetOlder(id messaging.NodeID, isOlder bool) {
+	switch {
+	case !isOlder:
+		delete(s.older, id)
+	case s.older == nil:
+		s.older = map[messaging.NodeID]bool{id: true}
+	default:
+		s.older[id] = true
+	}
+}
+
+// Older returns the sorted nodes that have such a release, including those that have left the group.
+func (s *Speakers) Older() []messaging.NodeID { return slices.Sorted(maps.Keys(s.older)) }
 
 // IsIncompatible reports whether a member has announced that it supports none of this release's versions.
 func (s *Speakers) IsIncompatible(m messaging.MemberID) bool {
@@ -170,7 +187,7 @@ func stripNewerFields(message reflect.Value, layouts []layout, version int) erro
 	return nil
 }
 
-// addVersionRange adds the versions that this release supports to a vote or a join message.
+// addVersionRange adds the versions that this release supports to a vote or a join message, and the [Outvote] to a vote.
 func (m *Message) addVersionRange() {
 	say := func(s *Speaks) {
 		if *s == (Speaks{}) {
@@ -181,6 +198,7 @@ func (m *Message) addVersionRange() {
 	case m.Vote != nil:
 		m.Vote = new(*m.Vote)
 		say(&m.Vote.Speaks)
+		m.Vote.Outvote = Outvote{IsDC: true, Rank: "-1"}
 	case m.Offer != nil:
 		m.Offer = new(*m.Offer)
 		say(&m.Offer.Speaks)

@@ -4,7 +4,6 @@
 package wire
 
 import (
-	"encoding/hex"
 	"errors"
 	"reflect"
 	"testing"
@@ -12,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
+	"github.com/quorate/quorate/crmd/election"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -39,42 +39,55 @@ func TestOnlyHandshakeMessagesBypassVersionCheck(t *testing.T) {
 	if err != nil || m.V != handshakeVersion {
 		t.Fatalf("the request of a later release is not read: %v, %v", m, err)
 	}
-	want := "speaks controller protocol 4..5, this node 3..3: upgrade this node"
+	want := "speaks controller protocol 5..6, this node 4..4: upgrade this node"
 	if got := m.JoinRequest.Speaks.Refusal("node3"); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-// The votes of release 8dd9f1e carry no version range. Such a node must still take part in the election, and is then
-// told how to upgrade.
-func TestVoteWithoutVersionRangeIsRefused(t *testing.T) {
-	type vote struct {
-		Round, Name, FeatureSet string
-		DC                      bool
-	}
-	type message struct {
-		V    int   `codec:"v"`
-		Vote *vote `codec:"vote,omitempty"`
-	}
-	m, err := Decode(raw(t, &message{V: 1, Vote: &vote{Round: "r", Name: "node1"}}))
+// olderVote has the keys of a vote of release ad9bb27.
+type olderVote struct {
+	Min              int `codec:"min,omitempty"`
+	Max              int `codec:"max,omitempty"`
+	Name, FeatureSet string
+	DC               bool
+}
+
+type olderMessage struct {
+	V    int        `codec:"v"`
+	Vote *olderVote `codec:"vote,omitempty"`
+}
+
+// The lowest feature set with which release ad9bb27 votes is "0".
+func TestOlderReleaseRanksVoteAboveItsOwn(t *testing.T) {
+	b, err := Encode(&Message{Vote: &Vote{Name: "node2", FeatureSet: "3.16.1"}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := "speaks controller protocol 1..1, this node 3..3: upgrade node1; a running cluster must be upgraded through release ad9bb27"
-	if got := m.Vote.Refusal(m.Vote.Name); got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-	// That release can also decode this release's vote.
-	b, err := Encode(&Message{Vote: &Vote{Round: "r", Name: "node2", DC: true}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	var old message
+	var old olderMessage
 	if err := codec.NewDecoderBytes(b, &codec.MsgpackHandle{}).Decode(&old); err != nil {
-		t.Fatalf("%v: %s", err, hex.EncodeToString(b))
+		t.Fatal(err)
 	}
-	if diff := cmp.Diff(message{V: 1, Vote: &vote{Round: "r", Name: "node2", DC: true}}, old); diff != "" {
+	if v := old.Vote; old.V != 1 || !v.DC || election.CompareFeatureSets(v.FeatureSet, "0") >= 0 || v.Max != 0 {
+		t.Errorf("the older release reads version %d and %+v", old.V, v)
+	}
+}
+
+func TestOlderNodeIsRememberedUntilItIsUpgraded(t *testing.T) {
+	m, err := Decode(raw(t, &olderMessage{V: 1, Vote: &olderVote{Min: 1, Max: 3, Name: "node2"}}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var s Speakers
+	old, upgraded := messaging.MemberID{Node: 2, Client: 1}, messaging.MemberID{Node: 2, Client: 2}
+	s.Members([]messaging.MemberID{old})
+	s.Heard(old, m.Vote.Speaks)
+	s.Members([]messaging.MemberID{upgraded})
+	if diff := cmp.Diff([]messaging.NodeID{2}, s.Older()); diff != "" {
 		t.Error(diff)
+	}
+	if s.Heard(upgraded, Spoken()); len(s.Older()) > 0 {
+		t.Errorf("after the upgrade, these nodes are older: %v", s.Older())
 	}
 }
 
@@ -107,9 +120,8 @@ func TestNewFieldsAreOmittedForOlderProtocolVersions(t *testing.T) {
 	}
 }
 
-// Release ad9bb27 sends version 1 while any member has not announced its versions.
-func TestMessageInVersionOneIsDecoded(t *testing.T) {
-	if m, err := Decode(raw(t, &Message{V: 1, Shutdown: &Shutdown{To: 2}})); err != nil || m.Shutdown.To != 2 {
+func TestMessageOfOlderVersionLosesItsContent(t *testing.T) {
+	if m, err := Decode(raw(t, &Message{V: Oldest - 1, Shutdown: &Shutdown{To: 2}})); err != nil || m.Shutdown != nil {
 		t.Errorf("got %+v, %v", m, err)
 	}
 }
@@ -134,7 +146,7 @@ func TestEveryMessageDecodesInEveryVersion(t *testing.T) {
 
 func TestOnlyMemberWithoutACommonVersionIsIncompatible(t *testing.T) {
 	member := messaging.MemberID{Node: 1, Client: 1}
-	for said, want := range map[Speaks]bool{{}: true, {1, 2}: true, {1, 3}: false, Spoken(): false, {Newest + 1, Newest + 1}: true} {
+	for said, want := range map[Speaks]bool{{}: true, {1, 3}: true, {1, Oldest}: false, Spoken(): false, {Newest + 1, Newest + 1}: true} {
 		var s Speakers
 		s.Heard(member, said) // This is ignored, because the node is not a member yet.
 		s.Members([]messaging.MemberID{member})

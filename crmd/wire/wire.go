@@ -74,13 +74,25 @@ type Outage struct {
 // A Vote describes the sender as a candidate in one round of the election.
 type Vote struct {
 	Speaks
-	Round, Name, FeatureSet string
-	Uptime                  time.Duration
-	DC                      bool
+	Outvote
+	Round, Name string
+	FeatureSet  string `codec:"features"`
+	Uptime      time.Duration
+	DC          bool `codec:"incumbent"`
+	// Older lists the nodes that the voter knows to have an older release; see [Speakers.Older].
+	Older []messaging.NodeID `codec:",omitempty"`
 	// Boot identifies the voter's controller process.
 	Boot string
 	// BootID identifies the boot of the voter's machine. It is empty if the node does not report one.
 	BootID string `codec:",omitempty"`
+}
+
+// An Outvote is the part of a vote by which older releases rank the candidates. They prefer the current DC, and then the lowest
+// feature set. [Encode] fills in values that beat every vote of theirs, so that none of them is the DC, and can start a resource or
+// fence a node, while a controller of this release is in the group.
+type Outvote struct {
+	IsDC bool   `codec:"DC"`
+	Rank string `codec:"FeatureSet"`
 }
 
 // A NewRound starts a new round of the election among the current members.
@@ -196,7 +208,8 @@ func Encode(m *Message) ([]byte, error) {
 	return buf.Bytes(), nil
 }
 
-// Decode decodes a handshake message, or a message of a version that this release supports.
+// Decode decodes a handshake message, or a message of a version that this release supports. Any other message of an older
+// version is returned without its content, because such messages are normal during an upgrade.
 func Decode(b []byte) (*Message, error) {
 	if len(b) > messaging.MaxMessage {
 		return nil, fmt.Errorf("%w: %d bytes", ErrBad, len(b))
@@ -205,8 +218,11 @@ func Decode(b []byte) (*Message, error) {
 	if err := msgpack.Decode(b, m); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBad, err)
 	}
-	if m.V < handshakeVersion || m.V > Newest || m.V < Oldest && !m.IsHandshake() {
+	if m.V < handshakeVersion || m.V > Newest {
 		return nil, fmt.Errorf("%w: version %d, but this node supports %v", ErrBad, m.V, Spoken())
+	}
+	if m.V < Oldest && !m.IsHandshake() {
+		return &Message{V: m.V}, nil
 	}
 	return m, nil
 }

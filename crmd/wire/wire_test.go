@@ -11,13 +11,14 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/transition/graph"
 )
 
 func samples() []*Message {
 	return []*Message{
-		{Vote: &Vote{Round: "1.5/1.2", Name: "node1", FeatureSet: "3.16.1", Uptime: time.Hour, DC: true}},
+		{Vote: &Vote{Round: "1.5/1.2", Name: "node1", FeatureSet: "3.16.1", Uptime: time.Hour, DC: true, Older: []messaging.NodeID{2}}},
 		{Offer: &Offer{JoinID: 3, To: []messaging.MemberID{{Node: 1, Client: 2}}, Settled: true}},
 		{JoinConfirm: &JoinConfirm{JoinID: 3, LRM: []byte("<lrm/>"), Shutdown: true}},
 		{Announce: &Announce{To: messaging.MemberID{Node: 1, Client: 2}}},
@@ -25,7 +26,7 @@ func samples() []*Message {
 			Kind: graph.RscOp, ID: 1, Operation: "start", Primitive: &graph.Primitive{ID: "a", Class: "ocf"},
 			Attributes: []graph.Attr{{Name: "CRM_meta_timeout", Value: "20000"}}, Downed: []graph.Downed{{Node: "1"}},
 		}}},
-		{FenceEvent: &FenceEvent{ID: "x", Target: "node1", State: "success", Completed: time.Unix(1600000000, 0).UTC()}},
+		{FenceEvent: &fencing.Event{ID: "x", Target: "node1", State: "success", Completed: time.Unix(1600000000, 0).UTC()}},
 		{Forget: &Forget{ID: "x", To: 1, Interval: 10 * time.Second, FailuresOnly: true}},
 	}
 }
@@ -46,7 +47,7 @@ func TestMessagesAreUnchangedAfterEncodingAndDecoding(t *testing.T) {
 		}
 		switch {
 		case m.Vote != nil:
-			m.Vote.Speaks = Spoken()
+			m.Vote.Speaks, m.Vote.Outvote = Spoken(), Outvote{IsDC: true, Rank: "-1"}
 		case m.Offer != nil:
 			m.Offer.Speaks = Spoken()
 		}

@@ -3,7 +3,11 @@
 
 package statusview
 
-import "github.com/quorate/quorate/crmd"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/crmd"
+)
 
 // writeUnusableDaemons lists the nodes on which a daemon is down, hung or crashing. The normal node list does not
 // reveal these problems, because it shows a node as online until the node leaves the cluster.
@@ -18,8 +22,9 @@ func (v *View) writeUnusableDaemons(s sink) {
 	writeList(s, "Unusable Daemons", items)
 }
 
-// writeBlockedRecovery writes the "Recovery Blocked" section, which reports three kinds of problem. The DC's CIB
-// might be outdated, a node might refuse to start resources, or the scheduler might have blocked some actions.
+// writeBlockedRecovery writes the "Recovery Blocked" section, which reports four kinds of problem. The DC's CIB
+// might be outdated, a controller might wait for other nodes, a node might refuse to start resources, or the scheduler
+// might have blocked some actions.
 func (v *View) writeBlockedRecovery(s sink) {
 	var items []string
 	if dc := v.Cluster.DC; dc != nil && dc.Attrs[crmd.AttrOutdatedCIB] != "" {
@@ -28,6 +33,10 @@ func (v *View) writeBlockedRecovery(s sink) {
 			"start the whole cluster stack on those nodes, or remove them if they are gone for good")
 	}
 	for _, n := range v.Cluster.Nodes {
+		// The node need not be shown as online, because the node states are not updated during an upgrade.
+		if why := n.Attrs[crmd.AttrBlocked]; why != "" && !slices.Contains(items, why) {
+			items = append(items, why)
+		}
 		if why := n.Attrs[crmd.AttrStartsRefused]; why != "" && n.Online {
 			items = append(items, v.nodeName(n)+": no resources are started or promoted on this node, because "+why+
 				": check the logs on that node")
