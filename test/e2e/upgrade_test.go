@@ -6,17 +6,14 @@ package e2e
 import (
 	"errors"
 	"os/exec"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/quorate/quorate/test/e2e/lab"
 	"github.com/quorate/quorate/test/release"
 )
-
-// moveLimit is the longest acceptable downtime for a planned move of the service. It allows for a
-// busy machine.
-const moveLimit = 10 * time.Second
 
 // A build is one version of Quorate that is installed in a directory.
 type build struct{ name, image string }
@@ -49,45 +46,54 @@ func (c *cluster) install(n *lab.Node, b build) {
 	c.run(n, "systemctl", "daemon-reload")
 }
 
-// switchBuild upgrades or downgrades one node of a running cluster, following the steps in the upgrade guide.
-func (c *cluster) switchBuild(n *lab.Node, to build) {
-	c.t.Helper()
-	c.stop(n)
-	c.install(n, to)
-	c.start(n)
-	c.awaitOnline(c.members()...)
-}
-
-// Nodes of the latest release and of this build must work in one cluster. A service keeps running
-// while the nodes are upgraded one by one and then downgraded again. After each step,
-// every node writes to the CIB, and all nodes must end up with the same CIB.
+// This test types the commands of the upgrade guide. The service must keep running on its node, and be managed afterward. After
+// each step, every node writes to the CIB, and all nodes must end up with the same CIB.
 func TestUpgradeKeepsServiceRunning(t *testing.T) {
 	requireTier(t)
 	t.Parallel()
 	old, present := installBuilds(t)
 	c := newCluster(t, 3)
-	for _, n := range c.members() {
+	nodes := c.members()
+	for _, n := range nodes {
 		c.install(n, old)
 		c.configureNode(n, lab.DefaultCorosyncConf(3)) // The default timers of the two builds can differ.
 	}
-	c.start(c.members()...)
-	c.awaitOnline(c.members()...)
-	c.startWeb(noFencing)
+	c.start(nodes...)
+	c.awaitOnline(nodes...)
+	active := c.startWeb(noFencing)
 	client := c.Fetch(floatingIP)
 	defer client.Stop()
-	for _, to := range []build{present, old} {
-		for _, n := range c.members() {
-			c.switchBuild(n, to)
-			active := c.awaitWebNode(settleTimeout)
-			lab.Until(t, settleTimeout, "the web page is available", func() error { return checkServedBy(client, active.Name) })
-			c.awaitStatus(n, settleTimeout, n.Name+" sees the service", webRunsOn(active))
-			c.writeFromEveryNode(strings.ReplaceAll(to.name, " ", "-") + "-" + n.Name)
+	serverPIDs := func() []string {
+		return regexp.MustCompile(`pid=\d+`).FindAllString(c.run(active, "ss", "-Hltnp", "sport = :80"), -1)
+	}
+	server := serverPIDs()
+
+	c.run(nodes[0], "crm", "-w", "maintenance", "on")
+	for i, n := range nodes {
+		c.run(n, "systemctl", "stop", "pacemaker", "corosync")
+		c.install(n, present)
+		c.run(n, "systemctl", "start", "quorate.target")
+		if rest := names(nodes[i+1:]); len(rest) > 0 {
+			lab.Until(t, formTimeout, n.Name+" names the remaining nodes", func() error {
+				if r := c.try(n, "crm", "status"); !strings.Contains(r.Stdout, "upgrade "+strings.Join(rest, " and ")+",") {
+					return errors.New(r.Stdout + r.Stderr)
+				}
+				return nil
+			})
 		}
-		away := client.Longest().Duration()
-		c.logMeasurement("nodes switched to "+to.name+" one by one: longest downtime", away)
-		if limit := scaleTimeout(moveLimit); away > limit {
-			t.Errorf("the web page was unavailable for %v, want at most %v", away, limit)
-		}
+		c.writeFromEveryNode(n.Name + "-upgraded")
+	}
+	c.awaitOnline(nodes...)
+	c.run(nodes[0], "crm", "-w", "maintenance", "off")
+
+	c.awaitStatus(nodes[0], settleTimeout, "the service has stayed", webRunsOn(active))
+	if now := serverPIDs(); len(now) == 0 || !slices.Equal(now, server) {
+		t.Errorf("the server's processes were %v, and are now %v", server, now)
+	}
+	c.logMeasurement("upgrade in maintenance mode: longest downtime", client.Longest().Duration())
+	c.run(nodes[0], "crm", "-w", "node", "standby", active.Name)
+	if c.awaitWebNode(settleTimeout) == active {
+		t.Error("the service has not left a node in standby")
 	}
 }
 

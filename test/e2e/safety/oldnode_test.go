@@ -24,7 +24,7 @@ func TestUpgradeThatSkipsAReleaseIsRefused(t *testing.T) {
 
 			c.startFrom(old, 3)
 			c.awaitText("node1.log", "upgrade node 3 to release "+release.Latest+" first")
-			c.awaitText("node1.log", "must be upgraded through release "+release.Latest)
+			c.awaitUpgradeNotice(1, "node3")
 			c.checkAtMostOneInstance(10 * time.Second)
 			c.check(c.runsOn(1)())
 			if config := c.run(2, "cibadmin -Q -o resources"); !strings.Contains(config, `id="svc"`) {

@@ -5,9 +5,11 @@ package safety
 
 import (
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -33,6 +35,11 @@ func (c *cluster) startDaemonsFrom(bin string, node int, daemons string) {
 	c.startDaemons(node, daemons)
 }
 
+// startRemoteFrom starts the daemon of the remote node node4 from the directory bin.
+func (c *cluster) startRemoteFrom(bin string) {
+	c.running[supervisor{4, allDaemons}] = c.spawn(4, filepath.Join(bin, "remoted"), "-root", c.path("node4"), "-address", "127.0.0.14")
+}
+
 // startInOrder starts node1, node2 and so on, each from its directory of programs. The first node becomes the DC.
 func (c *cluster) startInOrder(bins ...string) {
 	var nodes []int
@@ -44,6 +51,52 @@ func (c *cluster) startInOrder(bins ...string) {
 		}
 	}
 	c.awaitOnline(nodes...)
+}
+
+// awaitUpgradeNotice waits until the status on a node asks for the upgrade of exactly the given nodes.
+func (c *cluster) awaitUpgradeNotice(node int, older string) {
+	c.t.Helper()
+	c.awaitOutput(node, "crm status", "upgrade "+older+", and then end maintenance mode")
+}
+
+// upgradeNodeByNode replaces the stacks of the first nodes, and waits after each as the upgrade guide says.
+func (c *cluster) upgradeNodeByNode(bin string, size int) {
+	c.t.Helper()
+	var nodes []int
+	var older []string
+	for n := 1; n <= size; n++ {
+		nodes, older = append(nodes, n), append(older, name(n))
+	}
+	for _, n := range nodes {
+		c.stop(n)
+		c.startFrom(bin, n)
+		if n < size {
+			c.awaitUpgradeNotice(n, strings.Join(older[n:], " and "))
+		}
+	}
+	c.awaitUpgradeEnd(nodes...)
+}
+
+// awaitUpgradeEnd waits until the given nodes have a DC again, are online, and have finished their probes.
+func (c *cluster) awaitUpgradeEnd(nodes ...int) {
+	c.t.Helper()
+	lab.Until(c.t, limit, "the status no longer asks for an upgrade", func() error {
+		out, err := c.try(nodes[0], "crm status")
+		if err == nil && strings.Contains(out, "new release") {
+			return errors.New(out)
+		}
+		return err
+	})
+	c.awaitOnline(nodes...)
+	c.awaitIdle(nodes[0])
+}
+
+// checkUndisturbed fails the test if a node was fenced, or witness.log has grown from the given text.
+func (c *cluster) checkUndisturbed(before string) {
+	c.t.Helper()
+	if got := strings.TrimPrefix(c.read("witness.log"), before); got != "" || c.fencings() > 0 {
+		c.t.Fatalf("%d fencings and the actions %q, want none", c.fencings(), got)
+	}
 }
 
 // witnessAgent logs every action that changes a resource. It logs "twice" if it starts a second copy of a primitive,
@@ -79,7 +132,7 @@ func variedCluster(t *testing.T, bin string) *cluster {
 	c.startFrom(bin, 1)
 	c.awaitFirstDC()
 	c.startFrom(bin, 2, 3)
-	c.running[supervisor{4, allDaemons}] = c.spawn(4, filepath.Join(bin, "remoted"), "-root", c.path("node4"), "-address", "127.0.0.14")
+	c.startRemoteFrom(bin)
 	c.awaitOnline(1, 2, 3)
 	c.loadConfig(1, fenceDevice+"primitive node4 ocf:pacemaker:remote params server=127.0.0.14 op monitor interval=30s timeout=10s")
 	c.awaitOutput(1, "crm_mon -1", "RemoteOnline")
@@ -101,44 +154,54 @@ location vm-away vm -inf: node4`)
 	return c
 }
 
-// This test upgrades or downgrades the nodes one at a time. It checks that resources stop only on the node that is
-// being replaced, and that failures are still recovered afterward. In maintenance mode, no resource may be affected.
-func TestUpgradeAffectsOnlyTheRestartedNode(t *testing.T) {
+// This test follows the procedures of the upgrade guide. No resource may be affected, and failures must be recovered afterward.
+func TestUpgradeInMaintenanceDisturbsNothing(t *testing.T) {
 	old, present := releasePrograms(t), currentPrograms(t)
 	t.Parallel()
 	for title, tc := range map[string]struct {
-		from, to      string
-		inMaintenance bool
+		from, to string
+		replace  func(c *cluster)
 	}{
-		"upgrade":                {old, present, false},
-		"upgrade in maintenance": {old, present, true},
-		"downgrade":              {present, old, false},
+		"node by node": {old, present, func(c *cluster) { c.upgradeNodeByNode(present, 3) }},
+		"going back": {present, old, func(c *cluster) {
+			for n := 1; n <= 3; n++ {
+				c.stop(n)
+				c.startFrom(old, n)
+				c.awaitOutput(n, "crmadmin -S "+name(n), "S_")
+			}
+			c.awaitUpgradeEnd(1, 2, 3)
+		}},
+		"on the old ring, as with DLM": {old, present, func(c *cluster) {
+			for n := 1; n <= 3; n++ { // This only gives the messaging daemon its own supervisor.
+				c.stop(n)
+				c.startDaemonsFrom(old, n, "messagingd")
+				c.startDaemonsFrom(old, n, pacemakerDaemons)
+				c.awaitUpgradeEnd(1, 2, 3)
+			}
+			for n, older := range []string{"node2 and node3", "node3", ""} {
+				c.signal(n+1, pacemakerDaemons, syscall.SIGTERM)
+				c.startDaemonsFrom(present, n+1, pacemakerDaemons)
+				if older != "" {
+					c.awaitUpgradeNotice(n+1, older)
+				}
+			}
+			c.awaitUpgradeEnd(1, 2, 3)
+		}},
 	} {
 		t.Run(title, func(t *testing.T) {
 			c := variedCluster(t, tc.from)
-			c.run(1, fmt.Sprint("crm_attribute -n maintenance-mode -v ", tc.inMaintenance))
-			for n := 1; n <= 3; n++ {
-				before, other := c.read("witness.log"), n%3+1
-				c.awaitIdle(other)
-				c.stop(n)
-				c.startFrom(tc.to, n)
-				c.awaitOnline(n, other, other%3+1)
-				c.awaitIdle(n)
-				if n == 3 {
-					c.run(other, "crm_attribute -n maintenance-mode -v false")
-					c.awaitIdle(n)
-				}
-				c.pause(2 * time.Second)
-				for line := range strings.Lines(strings.TrimPrefix(c.read("witness.log"), before)) {
-					stopsOther := strings.HasPrefix(line, "stop") && !strings.Contains(line, name(n))
-					if tc.inMaintenance || line == "twice\n" || stopsOther {
-						t.Errorf("unexpected action while %s was replaced: %s", name(n), line)
-					}
-				}
-				if c.fencings() > 0 {
-					t.Fatal("a node was fenced")
-				}
-			}
+			defer c.logStatusAtEnd(1)
+			c.run(1, "crm_attribute -n maintenance-mode -v true")
+			c.awaitIdle(1)
+			before := c.read("witness.log")
+			tc.replace(c)
+			c.stop(4)
+			c.startRemoteFrom(tc.to)
+			c.run(1, "crm_attribute -n maintenance-mode -D")
+			c.awaitOutput(1, "crm_mon -1", "RemoteOnline")
+			c.awaitIdle(1)
+			c.pause(2 * time.Second)
+			c.checkUndisturbed(before)
 			for _, id := range []string{"far", "vm", "b"} {
 				file := c.matching("state-" + id + "-*")[0]
 				c.check(os.Remove(file))
@@ -149,51 +212,112 @@ func TestUpgradeAffectsOnlyTheRestartedNode(t *testing.T) {
 	}
 }
 
-// This test checks that a node works if one of its daemons runs this build while the others run the latest
-// release. That happens if a daemon dies after a package upgrade, because the upgrade itself does not restart any
-// daemon.
-func TestUpgradeOfOneDaemonDisturbsNothing(t *testing.T) {
-	t.Parallel()
+// shortWaits makes a DC of either release fence an absent or silent node within a few seconds.
+const shortWaits = "property dc-deadtime=2s join-integration-timeout=2s\n"
+
+// An administrator upgrades node by node without maintenance mode, and ignores the message.
+func TestUpgradeWithoutMaintenanceFencesNobody(t *testing.T) {
 	old := releasePrograms(t)
-	for daemon := range strings.SplitSeq(allDaemons, ",") {
-		t.Run(daemon, func(t *testing.T) {
-			c := newCluster(t, 3, "token: 3000")
-			c.write("ocf/test/witness", 0o755, strings.ReplaceAll(witnessAgent, "@DIR@", c.Dir))
-			c.startDaemonsFrom(old, 1, strings.Trim(strings.Replace(allDaemons+",", daemon+",", "", 1), ","))
-			c.startDaemonsFrom(old, 1, daemon)
-			c.awaitFirstDC()
-			c.startFrom(old, 2, 3)
-			c.awaitOnline(1, 2, 3)
-			c.run(1, "crm_attribute -n master-db -v 100 -l forever -N node1")
-			c.run(1, "crm_attribute -n master-db -v 10 -l forever -N node2")
-			const agent = " ocf:test:witness params size=1 path=/a op monitor interval=3s"
-			c.loadConfig(1, fenceDevice+service+preferNode3+"\nprimitive db"+agent+" op monitor interval=2s role=Promoted"+
-				"\nclone dbs db meta promotable=true notify=true\nprimitive vm"+agent+" meta allow-migrate=true"+
-				"\nprimitive u"+agent+"\nclone us u meta globally-unique=true\nlocation vm-home vm 100: node1")
-			c.awaitIdle(1)
-			defer func() { t.Logf("%q\n%s", c.read("witness.log"), c.run(2, "crm_mon -1")) }()
-			before := c.read("witness.log")
-			c.signal(1, daemon, syscall.SIGKILL)
-			c.startDaemons(1, daemon)
-			c.pause(8 * time.Second)
-			if got := strings.TrimPrefix(c.read("witness.log"), before); got != "" || c.fencings() > 0 {
-				t.Errorf("%d fencings and the actions %q, want none", c.fencings(), got)
+	c := newCluster(t, 3, "token: 3000")
+	defer c.logStatusAtEnd(1)
+	c.startInOrder(old, old, old)
+	c.loadConfig(1, shortWaits+fenceDevice+service+preferNode3)
+	c.awaitService(3)
+	c.awaitIdle(1)
+	checkWait := func(period time.Duration, active ...string) {
+		t.Helper()
+		lab.For(t, period, "the cluster waits", func() error {
+			if got := c.activeNodes(); !slices.Equal(got, active) || c.fencings() > 0 {
+				return fmt.Errorf("the service runs on %v, with %d fencings", got, c.fencings())
 			}
-			c.check(os.Remove(c.path("state-vm-node1")))
-			lab.Until(t, 20*time.Second, "vm is recovered", c.fileContains("state-vm-node1", "0"))
-			c.powerOff(3)
-			files, _ := filepath.Glob(c.path("state-*-node3")) // The pattern is valid.
-			for _, file := range files {
-				c.check(os.Remove(file))
-			}
-			lab.Until(t, 30*time.Second, "svc is recovered", c.runsOn(1, 2))
-			c.run(1, "crm_standby -N node1 -v on")
-			lab.Until(t, 20*time.Second, "db is promoted", c.fileContains("state-db-node2", "8"))
-			c.awaitIdle(1)
-			if left := c.matching("state-*-node1"); len(left) > 0 || c.fencings() != 1 || strings.Contains(c.read("witness.log"), "twice") {
-				t.Errorf("%d fencings, and node1 still runs %v", c.fencings(), left)
-			}
+			return nil
 		})
+	}
+
+	c.stop(1)
+	c.start(1)
+	c.awaitOutput(1, "crm status", "set maintenance-mode=true, upgrade node2 and node3")
+	c.awaitText("node1.log", "set maintenance-mode=true")
+	c.awaitText("node3.log", "set maintenance-mode=true")
+	checkWait(30*time.Second, "node3") // This outlasts an old DC's deadline for a join.
+
+	// The older nodes take over again if the upgraded node is stopped.
+	c.stop(1)
+	c.check(os.Remove(c.path("active-node3")))
+	c.awaitOnline(2, 3)
+	c.run(2, "crm_resource --refresh")
+	c.awaitService(3)
+	c.awaitIdle(2)
+
+	// The upgraded nodes become the majority, and the last older node then stays away for a long time.
+	c.start(1)
+	c.awaitUpgradeNotice(1, "node2 and node3")
+	c.stop(2)
+	c.start(2)
+	c.awaitUpgradeNotice(2, "node3")
+	checkWait(6*time.Second, "node3")
+	c.stop(3)
+	c.stop(1) // Its next controller learns about node3 from node2.
+	c.start(1)
+	c.awaitOutput(1, "crm status", "stonith_admin --confirm node3")
+	checkWait(15 * time.Second)
+
+	c.start(3)
+	c.awaitUpgradeEnd(1, 2, 3)
+	c.awaitService(3)
+	checkWait(2*time.Second, "node3")
+}
+
+// The last older node fails during the upgrade.
+func TestUpgradeEndsWhenOlderNodeIsConfirmedDown(t *testing.T) {
+	old := releasePrograms(t)
+	c := newCluster(t, 3, "token: 3000")
+	defer c.logStatusAtEnd(1)
+	c.startInOrder(old, old, old)
+	c.loadConfig(1, shortWaits+fenceDevice+service+preferNode3)
+	c.awaitService(3)
+	for n, older := range []string{"node2 and node3", "node3"} {
+		c.stop(n + 1)
+		c.start(n + 1)
+		c.awaitUpgradeNotice(n+1, older)
+	}
+	c.powerOff(3)
+	c.awaitOutput(1, "crm status", "stonith_admin --confirm node3")
+	c.run(1, "stonith_admin --confirm node3")
+	c.awaitService(1, 2)
+	c.awaitUpgradeEnd(1, 2)
+	if c.fencings() > 0 {
+		t.Error("a node was fenced")
+	}
+}
+
+// A node comes back with the older release. It is the preferred node of the service, and has been its own DC.
+func TestUpgradedClusterAndOlderNodeLeaveEachOtherAlone(t *testing.T) {
+	old := releasePrograms(t)
+	c := newCluster(t, 3, "token: 3000")
+	defer c.logStatusAtEnd(1)
+	c.startInOrder(c.Bin, c.Bin, c.Bin)
+	c.loadConfig(1, shortWaits+fenceDevice+service+preferNode3+"\nlocation second svc 50: node1")
+	c.awaitService(3)
+	c.stop(3)
+	c.awaitService(1)
+	c.awaitIdle(1)
+
+	c.powerOff(3)
+	c.cutOffFromPeers(3)
+	c.startFrom(old, 3)
+	c.awaitOutput(3, "crm_mon -1", "Current DC: node3")
+	c.heal()
+	c.awaitUpgradeNotice(1, "node3")
+	c.awaitText("node3.log", "upgrade node3")
+	lab.For(t, 30*time.Second, "the service stays on node1", c.runsOn(1))
+
+	c.stop(3)
+	c.awaitUpgradeEnd(1, 2)
+	c.run(1, "crm_standby -N node1 -v on")
+	c.awaitService(2)
+	if c.fencings() > 0 {
+		t.Error("a node was fenced")
 	}
 }
 
@@ -239,81 +363,6 @@ func TestUpgradeAfterPowerLossKeepsWrites(t *testing.T) {
 	}
 }
 
-// This test checks a rolling upgrade and a rolling downgrade of two nodes and their arbitration server. The service
-// depends on a ticket, and must stop only on the node that is being replaced. The other node accepts a CIB write during
-// the replacement, and that write must survive.
-func TestUpgradeAndDowngradeWithArbiter(t *testing.T) {
-	t.Parallel()
-	old, present := releasePrograms(t), currentPrograms(t)
-	for title, bins := range map[string][2]string{"upgrade": {old, present}, "downgrade": {present, old}} {
-		t.Run(title, func(t *testing.T) {
-			c := newClusterWithArbiter(t, 2, bins[0])
-			c.startInOrder(bins[0], bins[0])
-			c.loadConfig(1, fenceDevice+service+" op monitor interval=1s meta resource-stickiness=100\nrsc_ticket site-svc site: svc")
-			c.run(1, "crm_ticket -t site --grant --force")
-			c.awaitService(1, 2)
-			for n := 1; n <= 2; n++ {
-				other := 3 - n
-				c.awaitOutput(other, "corosync-quorumtool -s", "Total votes:      3")
-				stops := strings.Count(c.read("actions.log"), "stop "+name(other))
-				c.stop(n)
-				c.awaitService(other)
-				c.run(other, "crm_attribute -v 1 -n written"+name(n))
-				c.startFrom(bins[1], n)
-				c.awaitOnline(n, other)
-				c.awaitIdle(n)
-				c.run(n, "crm_attribute -G -n written"+name(n))
-				if n == 1 {
-					c.stop(arbiterNode)
-					c.startArbiter(bins[1])
-				}
-				c.pause(4 * time.Second)
-				if strings.Count(c.read("actions.log"), "stop "+name(other)) > stops || c.fencings() > 0 {
-					t.Fatalf("replacing %s disturbed %s, with %d fencings", name(n), name(other), c.fencings())
-				}
-			}
-		})
-	}
-}
-
-// This test checks a network split between two nodes that run different releases. The service runs on node2, but
-// the arbitration server gives its vote to node1. The service must not start on node1 until node2 has been fenced.
-// A write that node1 accepts in the meantime must survive the return of node2.
-func TestUpgradeIsSafeDuringNetworkSplit(t *testing.T) {
-	t.Parallel()
-	old, present := releasePrograms(t), currentPrograms(t)
-	for title, bins := range map[string][2]string{"older winner": {old, present}, "newer winner": {present, old}} {
-		t.Run(title, func(t *testing.T) {
-			c := newClusterWithArbiter(t, 2, bins[1])
-			c.startInOrder(bins[0], bins[1])
-			c.loadConfig(1, fenceDevice+service+" op monitor interval=1s\nlocation home svc 100: node2")
-			c.awaitService(2)
-			c.awaitIdle(1)
-			c.write("hold-fencing", 0o644, "")
-			c.dropPackets(linkOfTwo)
-			c.awaitText("fencing.log", "fenced")
-			c.run(1, "crm_attribute -n migration-limit -v 7")
-			c.pause(3 * time.Second)
-			if c.runsOn(1)() == nil || len(c.activeNodes()) > 1 || c.fencings() != 1 {
-				t.Fatalf("the service runs on %v with %d unfinished fencings", c.activeNodes(), c.fencings())
-			}
-			c.powerOff(2)
-			c.check(os.Remove(c.path("hold-fencing")))
-			c.awaitService(1)
-			c.startFrom(bins[1], 2)
-			c.awaitOutput(2, "crm_mon -1", "Current DC: node2")
-			lab.For(t, 5*time.Second, "the service stays on node1", c.runsOn(1))
-			c.heal()
-			c.awaitOnline(2, 1)
-			c.run(2, "crm_attribute -G -n migration-limit")
-			c.awaitService(2)
-			if c.fencings() != 1 {
-				t.Errorf("%d fencings, want 1", c.fencings())
-			}
-		})
-	}
-}
-
 // randomPairs returns about the given number of kilobytes of name-value pairs. The values are random, so a chunk that
 // is lost or out of order changes the result.
 func randomPairs(prefix string, kilobytes int) string {
@@ -340,49 +389,41 @@ func (c *cluster) addLargeSets(node int, id string) {
 	c.run(node, "cibadmin --modify --scope status --xml-file "+c.path("large.xml"))
 }
 
-// This test checks that two releases can exchange a large CIB in both directions. The two nodes restart in turn.
-// After each restart, the node receives the CIB from its peer, which runs a different release. Finally, node2
-// switches back to its original release, which must be able to read the CIB that is stored on disk.
+// This test checks that two releases can exchange a large CIB in both directions. The two nodes restart in turn in maintenance
+// mode, and each receives the CIB from a peer of the other release. Finally, the older release reads the CIB from the disk.
 func TestUpgradeTransfersLargeCIB(t *testing.T) {
-	t.Parallel()
-	old, present := releasePrograms(t), currentPrograms(t)
-	for title, bins := range map[string][2]string{"upgrade": {old, present}, "downgrade": {present, old}} {
-		t.Run(title, func(t *testing.T) {
-			c := newCluster(t, 2, "token: 5000")
-			c.startFrom(bins[0], 1, 2)
-			c.awaitOnline(1, 2)
-			c.loadConfig(1, fenceDevice+service+" op monitor interval=1s")
-			c.awaitService(1, 2)
-			for i, step := range []struct{ source, receiver int }{{1, 2}, {2, 1}, {1, 2}} {
-				c.stop(step.receiver)
-				c.awaitService(step.source)
-				id := fmt.Sprint("set", i)
-				c.addLargeSets(step.source, id)
-				queries := []string{"cibadmin -Q --xpath //instance_attributes[starts-with(@id,'set')]", "cibadmin -Q --xpath //tickets"}
-				want := []string{c.run(step.source, queries[0]), c.run(step.source, queries[1])}
-				c.startFrom([]string{bins[1], bins[0], bins[1]}[i], step.receiver)
-				c.awaitOnline(step.receiver, step.source)
-				c.awaitIdle(step.receiver)
-				for j, query := range queries {
-					for n := 1; n <= 2; n++ {
-						if got := c.run(n, query); got != want[j] || len(got) < 1<<20 {
-							t.Fatalf("%s: %s prints %d bytes that differ from the expected %d", name(n), query, len(got), len(want[j]))
-						}
-					}
+	old := releasePrograms(t)
+	c := newCluster(t, 2, "token: 5000")
+	c.startInOrder(old, old)
+	c.loadConfig(1, fenceDevice+"property maintenance-mode=true")
+	for i, step := range []struct {
+		source, receiver int
+		bin              string
+	}{{1, 2, c.Bin}, {2, 1, old}} {
+		c.stop(step.receiver)
+		c.addLargeSets(step.source, fmt.Sprint("set", i))
+		queries := []string{"cibadmin -Q --xpath //instance_attributes[starts-with(@id,'set')]", "cibadmin -Q --xpath //tickets"}
+		want := []string{c.run(step.source, queries[0]), c.run(step.source, queries[1])}
+		c.startFrom(step.bin, step.receiver)
+		c.awaitUpgradeNotice(step.receiver, "node1")
+		for j, query := range queries {
+			for n := 1; n <= 2; n++ {
+				if got := c.run(n, query); got != want[j] || len(got) < 1<<20 {
+					t.Fatalf("%s: %s prints %d bytes that differ from the expected %d", name(n), query, len(got), len(want[j]))
 				}
 			}
-			c.run(2, "crm_attribute -n migration-limit -v 7")
-			want := c.run(2, "cibadmin -Q -o nodes")
-			c.powerOff(1, 2)
-			c.startFrom(bins[0], 2)
-			c.awaitOutput(2, "cibadmin -Q -o crm_config", "migration-limit")
-			if c.run(2, "cibadmin -Q -o nodes") != want {
-				t.Error("the other release reads a different CIB from the disk")
-			}
-			if c.fencings() > 0 {
-				t.Error("a node was fenced")
-			}
-		})
+		}
+	}
+	c.run(2, "crm_attribute -n migration-limit -v 7")
+	want := c.run(2, "cibadmin -Q -o nodes")
+	c.powerOff(1, 2)
+	c.startFrom(old, 2)
+	c.awaitOutput(2, "cibadmin -Q -o crm_config", "migration-limit")
+	if c.run(2, "cibadmin -Q -o nodes") != want {
+		t.Error("the older release reads a different CIB from the disk")
+	}
+	if c.fencings() > 0 {
+		t.Error("a node was fenced")
 	}
 }
 
@@ -396,21 +437,21 @@ func TestUpgradeKeepsDeletionByXPathConsistent(t *testing.T) {
 	for title, writer := range map[string]int{"write on the upgraded node": 1, "write on an older node": 3} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 3, "token: 3000")
-			c.startInOrder(present, old, old)
+			c.startFrom(present, 1)
+			c.startFrom(old, 2, 3)
+			c.awaitUpgradeNotice(1, "node2 and node3")
 			if writer == 3 {
 				c.Bin = old
 			}
 			c.loadConfig(writer, fenceDevice+
 				"primitive a ocf:test:service params mark=a op monitor interval=10s\n"+
 				"primitive b ocf:test:service params mark=b op monitor interval=10s")
-			c.awaitIdle(writer)
 			selected := c.run(writer, "cibadmin --query --xpath "+path)
 			if _, err := c.try(writer, "cibadmin --delete-all --force --xpath "+path); err != nil {
 				t.Log("the deletion was refused: ", err)
 				selected = ""
 			}
 			c.pause(3 * time.Second)
-			c.awaitIdle(writer)
 			for node := 1; node <= 3; node++ {
 				resources := c.run(node, "cibadmin --query --scope resources")
 				for _, id := range []string{"a-monitor-10s", "b-monitor-10s"} {
@@ -445,11 +486,16 @@ func TestUpgradeWithWatchdogsCausesNoReset(t *testing.T) {
 	c.awaitIdle(1)
 	for n := 1; n <= 2; n++ {
 		c.stop(n)
+		c.checkStoppedUnarmed(n)
 		c.pause(6 * time.Second)
 		c.startFrom(present, n)
-		c.awaitOnline(n, 3-n)
-		c.awaitIdle(n)
+		if n == 1 {
+			c.awaitUpgradeNotice(1, "node2")
+			c.awaitOutput(1, "corosync-quorumtool -s", "Total votes:      3")
+			c.checkNotReset(2, 6*time.Second)
+		}
 	}
+	c.awaitUpgradeEnd(1, 2)
 	c.run(1, "crm_attribute -n maintenance-mode -D")
 	c.pause(6 * time.Second)
 	if strings.Contains(c.read("actions.log"), "stop") || strings.Contains(c.read("node1.log")+c.read("node2.log"), resetMessage) {
@@ -457,4 +503,31 @@ func TestUpgradeWithWatchdogsCausesNoReset(t *testing.T) {
 	}
 	c.dropPackets("ip saddr 127.0.0.12 ip daddr != 127.0.0.12 drop; ip daddr 127.0.0.12 ip saddr != 127.0.0.12")
 	c.checkOneSurvivor()
+}
+
+// This test does the same with SBD. It then isolates the node of the service, which must get a poison pill.
+func TestUpgradeWithSBDCausesNoReset(t *testing.T) {
+	present, old := fakeWatchdogPrograms(t), olderFakeWatchdogPrograms(t)
+	c := newSBDCluster(t, old, 3, []string{"disk"})
+	defer c.logStatusAtEnd(1)
+	c.run(1, "crm_attribute -n maintenance-mode -v true")
+	c.awaitIdle(1)
+	c.Bin = present
+	for i, older := range []string{"node2 and node3", "node3", ""} {
+		c.stopPacemaker(i + 1)
+		c.signal(i+1, "messagingd", syscall.SIGTERM)
+		c.checkStoppedUnarmed(i + 1)
+		c.boot(i + 1)
+		if older != "" {
+			c.awaitUpgradeNotice(i+1, older)
+		}
+	}
+	c.awaitUpgradeEnd(1, 2, 3)
+	c.run(1, "crm_attribute -n maintenance-mode -D")
+	c.awaitIdle(1)
+	c.checkNoFencingOrStop(6 * time.Second)
+	c.check(errors.Join(c.resetOf(1), c.resetOf(2), c.resetOf(3)))
+	c.cutOffFromPeers(3)
+	c.awaitReset(3)
+	c.awaitService(1, 2)
 }
