@@ -29,9 +29,9 @@ func TestNodeRemovalWaitsForMessageDelivery(t *testing.T) {
 		}, crmd.ErrInvalid},
 	} {
 		t.Run(name, func(t *testing.T) {
-			v := view.New(view.DefaultConfig(1, "node1", func() string { return "id" }))
+			v := view.New(view.DefaultConfig(1, "node1", func() string { return "id" }), step.Time{})
 			v.Member = messaging.MemberID{Node: 1, Client: 1}
-			b := New(v)
+			b := New(v, nil)
 			b.Call(step.RemoveNode{Token: 1, Node: "node3"})
 			if out := v.Take(); len(out) != 1 {
 				t.Fatalf("the call led to %+v, want only a message", out)

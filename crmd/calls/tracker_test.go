@@ -17,7 +17,7 @@ import (
 // must be freed even if the other node never answers.
 func TestAbandonedCallsDoNotLeakMemory(t *testing.T) {
 	ids := 0
-	v := view.New(view.DefaultConfig(1, "node1", func() string { ids++; return string(rune('a' + ids)) }))
+	v := view.New(view.DefaultConfig(1, "node1", func() string { ids++; return string(rune('a' + ids)) }), step.Time{})
 	root, err := document.Parse([]byte("<cib><configuration/></cib>"))
 	if err != nil {
 		t.Fatal(err)
@@ -25,7 +25,7 @@ func TestAbandonedCallsDoNotLeakMemory(t *testing.T) {
 	v.Root, v.Member = root, messaging.MemberID{Node: 1, Client: 1}
 	v.Peers.SetView(messaging.QuorumView{Nodes: []messaging.Node{{ID: 1, Name: "node1", Member: true}}})
 	v.Peers.Get(1).Member = v.Member
-	b := New(v)
+	b := New(v, nil)
 	for i, ev := range []step.Event{
 		step.Cleanup{Token: 1, Req: crmd.CleanupRequest{Resource: "web"}},
 		step.Fail{Token: 2, Resource: "web", Node: "node1"},
@@ -36,7 +36,7 @@ func TestAbandonedCallsDoNotLeakMemory(t *testing.T) {
 		b.Call(ev)
 		b.Call(step.Abandon{Token: step.Token(i + 1)})
 	}
-	if n := len(b.byID) + len(b.forgets) + len(b.fences) + len(b.clears) + len(b.asks) + len(b.manuals); n != 0 {
+	if n := len(b.byID) + len(b.forgets) + len(b.fences) + len(b.clears) + len(b.asks); n != 0 {
 		t.Errorf("%d entries remain after all calls were abandoned", n)
 	}
 }

@@ -23,7 +23,7 @@ func TestJoinWaitsForDeletionOfOldAttributes(t *testing.T) {
 		document.Set(d.Root, "dc-uuid", dc)
 		n := d.Peers.Get(2)
 		n.Name = "node2"
-		d.Record(n).Attributes.Stale = true
+		d.states.lifeOf(n).isStale = true
 		admitted := false
 		d.joins.register(n, false, func(err error) { admitted = err == nil })
 		sent := d.Take()
@@ -34,7 +34,7 @@ func TestJoinWaitsForDeletionOfOldAttributes(t *testing.T) {
 		if d.states.hasAttributes(n) == erased {
 			t.Fatalf("DC %s: the scenario has not been set up", dc)
 		}
-		if stale := d.Record(n).Attributes.Stale; admitted != erased || stale == erased {
+		if stale := d.states.lifeOf(n).isStale; admitted != erased || stale == erased {
 			t.Errorf("DC %s: admitted is %t, and to be erased again is %t", dc, admitted, stale)
 		}
 	}

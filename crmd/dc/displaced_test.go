@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/messaging"
 )
@@ -34,7 +35,7 @@ func TestAbsentNodeKeepsItsStateWhenRenumbered(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v := view.New(view.Config{})
+		v := view.New(view.Config{NewID: func() string { return "id" }}, step.Time{})
 		v.Root = root
 		v.ReadOptions()
 		var ring messaging.QuorumView

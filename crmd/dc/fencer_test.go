@@ -14,7 +14,7 @@ import (
 )
 
 func TestFencingBackoffIsPerTarget(t *testing.T) {
-	d := newController(view.New(view.Config{}))
+	d := newController(view.New(view.Config{NewID: func() string { return "id" }}, step.Time{}))
 	for i, target := range []string{"a", "b", "b", "b", "b"} {
 		d.Fences.Record(0, fencing.Event{
 			ID: string(rune('0' + i)), Client: fencing.Controller, Target: target, Action: "off", State: fencing.StateFailed,

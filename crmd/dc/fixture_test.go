@@ -18,7 +18,7 @@ import (
 // controllerWith returns a DC on node1 whose CIB has three nodes and the given node states.
 func controllerWith(t *testing.T, states string) *Controller {
 	t.Helper()
-	v := view.New(view.DefaultConfig(1, "node1", func() string { return "00000000-0000-4000-8000-000000000001" }))
+	v := view.New(view.DefaultConfig(1, "node1", func() string { return "00000000-0000-4000-8000-000000000001" }), step.Time{})
 	v.Now.Mono = time.Second
 	v.Root = cibWith(t, states)
 	return newController(v)

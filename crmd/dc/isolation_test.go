@@ -10,7 +10,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/internal/nodes"
+	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 )
 
@@ -31,7 +32,7 @@ func TestIsolatedNodeGetsTimeToStopResources(t *testing.T) {
 		{guest, 1680 * time.Millisecond},
 		{op("db", "start", 0, 20000), 3 * time.Second},
 	} {
-		v := view.New(view.DefaultConfig(1, "node1", func() string { return "boot" }))
+		v := view.New(view.DefaultConfig(1, "node1", func() string { return "boot" }), step.Time{})
 		root, err := document.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="o"><nvpair id="o1" name="stonith-enabled" value="Off"/></cluster_property_set></crm_config></configuration>` +
 			`<status><node_state id="2" uname="node2"><lrm id="2"><lrm_resources>` + tc.ops + `</lrm_resources></lrm></node_state>` +
 			`<node_state id="guest" uname="guest">` + op("web", "start", 0, 500) + `</node_state></status></cib>`))
@@ -39,7 +40,7 @@ func TestIsolatedNodeGetsTimeToStopResources(t *testing.T) {
 			t.Fatal(err)
 		}
 		v.Root, v.HaveQuorum, v.Quorum.Quorate = root, true, true
-		v.Nodes.Get("2").Isolated = nodes.MarkAt(0)
+		v.Peers.Get(2).Isolated = peer.MarkAt(0)
 		v.ReadOptions()
 		if got := isolationWaitLeft(v); got != tc.want {
 			t.Errorf("the DC waits %v, want %v, after a node ran\n%s", got, tc.want, tc.ops)

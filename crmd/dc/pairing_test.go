@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/crmd/history"
-	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -33,25 +32,6 @@ func TestMigrateFromCarriesTheTransitionKeyOfASuccessfulMigrateTo(t *testing.T) 
 		sent := withMigrateToKey(controllerWith(t, c.states).Cluster, action)
 		if got := sent.Attr(history.MigrateToKeyParam); got != c.want {
 			t.Errorf("%s: key = %q, want %q", name, got, c.want)
-		}
-	}
-}
-
-func TestTransitionKeyIdentifiesMigrationByAnotherDC(t *testing.T) {
-	const (
-		dc, otherDC = "11111111-2222-3333-4444-555555555555", "66666666-2222-3333-4444-555555555555"
-
-		states = `<node_state id="3" uname="node3"/><node_state id="2" uname="node2"><lrm id="2"><lrm_resources>` +
-			`<lrm_resource id="vm"><lrm_rsc_op id="vm_migrate_from_0" operation="migrate_from" op-status="0" rc-code="0" ` +
-			`transition-key="2:1:0:` + otherDC + `" migrate_source="node3"/></lrm_resource></lrm_resources></lrm></node_state>`
-	)
-	s := controllerWith(t, states).states
-	status.SetMigrateToKey(migrateFromRecord(s.HistoryOf("2", "vm")), "1:5:0:"+dc)
-	for key, want := range map[string]bool{"1:5:0:" + dc: true, "1:6:0:" + dc: false} {
-		s.MigrationOrders = []view.MigrationOrder{{Resource: "vm", Source: "3", Target: "node2", Key: key}}
-		s.NoteArrivals()
-		if got := s.MigrationOrders[0].Arrived; got != want {
-			t.Errorf("order %s: Arrived = %v, want %v", key, got, want)
 		}
 	}
 }

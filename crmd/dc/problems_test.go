@@ -15,7 +15,7 @@ import (
 )
 
 func TestInvalidSettingsAreLoggedOnce(t *testing.T) {
-	v := view.New(view.DefaultConfig(1, "node1", func() string { return "boot" }))
+	v := view.New(view.DefaultConfig(1, "node1", func() string { return "boot" }), step.Time{})
 	set := func(pairs string) {
 		root, err := document.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="o">` + pairs + `</cluster_property_set></crm_config></configuration><status/></cib>`))
 		if err != nil {

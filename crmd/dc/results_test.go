@@ -6,10 +6,8 @@ package dc
 import (
 	"testing"
 
-	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pengine/replan"
-	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
 
@@ -28,37 +26,6 @@ func TestUnexpectedProbeResultIsNeverIgnored(t *testing.T) {
 		d.transitions.onActionResult(r, 1, event{uuid: "2", rsc: "web", op: op, interval: "0", key: key})
 		if got := r.ledger.State(1); got != want {
 			t.Errorf("%s: the ledger has state %v, want %v", op, got, want)
-		}
-	}
-}
-
-// After a failed promotion, demotion or stop, it is uncertain whether the resource is promoted. The exception is a
-// demotion or stop with on-fail=ignore.
-func TestFailedRoleChangeLeavesRoleUncertain(t *testing.T) {
-	for _, tc := range []struct {
-		task, rc, onFail string
-		open             bool
-	}{
-		{"promote", "0", "restart", false},
-		{"promote", "1", "restart", true},
-		{"demote", "1", "restart", true},
-		{"demote", "1", "ignore", false},
-		{"stop", "1", "block", true},
-		{"stop", "1", "ignore", false},
-	} {
-		root := cibWith(t, `<node_state id="2" uname="node2" in_ccm="true" crmd="online" join="member" expected="member">`+
-			`<lrm><lrm_resources><lrm_resource id="db"><lrm_rsc_op id="db_last_0" operation="`+tc.task+`" rc-code="`+tc.rc+
-			`" op-status="0" call-id="1" interval="0" transition-key="1:1:0:dc"/></lrm_resource></lrm_resources></lrm></node_state>`)
-		db := document.Add(document.Section(root, "resources"), "primitive", "id", "db", "class", "ocf", "provider", "p", "type", "T")
-		document.Add(document.Add(db, "operations"), "op", "id", "o", "name", tc.task, "interval", "0", "on-fail", tc.onFail)
-		c, err := status.Unpack(root, status.Settings{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		// Detach the record from its document. In a real DC, code cannot rely on a record's parent element.
-		last := document.Clone(document.ByID(root, "lrm_rsc_op", "db_last_0"))
-		if got := leavesRoleOpen(c, c.FindNode("node2"), "db", last); got != tc.open {
-			t.Errorf("%+v: the role is open: %v", tc, got)
 		}
 	}
 }

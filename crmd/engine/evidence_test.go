@@ -12,7 +12,6 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
-	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/clock"
 	"github.com/quorate/quorate/messaging"
 )
@@ -44,7 +43,7 @@ func TestFencingStopsQueriesAndWaitsBrieflyForThem(t *testing.T) {
 			defer e.wg.Wait()
 			began := time.Now()
 			e.executeInquiry(step.AskEvidence{Token: 1, Source: messaging.EvidenceCrashDump})
-			e.executeAction(step.RunFence{Run: wire.FenceRun{Timeout: time.Minute}})
+			e.executeAction(step.RunFence{Run: step.FenceRun{Timeout: time.Minute}})
 			if timeout := <-agent.fenced; time.Since(began) != want || timeout != time.Minute-want {
 				t.Errorf("the fencing began after %v with the timeout %v, want a wait of %v", time.Since(began), timeout, want)
 			}

@@ -4,10 +4,9 @@
 package fencing
 
 import (
-	"strconv"
-	"strings"
+	"fmt"
+	"slices"
 	"testing"
-	"time"
 
 	"github.com/quorate/quorate/cib/document"
 )
@@ -37,24 +36,60 @@ func TestLevelMatchesItsNodeWithEveryTargetSyntax(t *testing.T) {
 	}
 }
 
-// A parameter in a set with a rule has a value only for the node that runs the device, so the level itself looks unchanged.
-func TestLevelStartsOverIfParameterChangesOnlyForTheRunner(t *testing.T) {
-	var got []string
-	plug := "4"
-	levels, runners := [][]Device{{{ID: "a"}, {ID: "b"}}}, []Runner{{Name: "n1"}}
-	c := new(Log).Coordinator(func() string { return strconv.Itoa(len(got)) })
-	c.LevelsOf = func(string) ([][]Device, bool) { return levels, true }
-	c.DevicesOn = func(string) []Device { return []Device{{ID: "a", Params: map[string]string{"plug": plug}}, {ID: "b"}} }
-	out := c.Start(0, time.Time{}, Request{ID: "op", Target: "n2", Action: "off", Timeout: time.Minute}, levels, runners)
-	for len(out.Runs) > 0 && len(got) < 10 {
-		r := out.Runs[0]
-		if r.Device.ID == "b" {
-			plug = "3"
-		}
-		got = append(got, r.Device.ID)
-		out = c.Answered(0, time.Time{}, Answer{ID: r.ID, OK: true}, runners)
+func TestFencingLevelWithAnInvalidTargetPatternStillUsesAllItsDevices(t *testing.T) {
+	root, err := document.Parse([]byte(`<cib><configuration><fencing-topology>
+<fencing-level id="l" index="1" target-pattern="(n)\1.*" devices="a,b"/></fencing-topology></configuration></cib>`))
+	if err != nil {
+		t.Fatal(err)
 	}
-	if text := strings.Join(got, " "); text != "a b a b" {
-		t.Errorf("the devices ran in the order %q, want both of them twice", text)
+	var got []string
+	for _, level := range Levels(root, []Device{{ID: "a"}, {ID: "b"}, {ID: "c"}}, "nn1") {
+		ids := ""
+		for _, d := range level {
+			ids += d.ID
+		}
+		got = append(got, ids)
+	}
+	if want := []string{"ab", "c"}; !slices.Equal(got, want) {
+		t.Errorf("got the levels %q, want %q", got, want)
+	}
+}
+
+const topologyConfig = `<cib><configuration><crm_config/><nodes>
+<node id="5" uname="node5"><instance_attributes id="n5"><nvpair id="n51" name="rack" value="r7"/></instance_attributes></node>
+<node id="6" uname="db6"><instance_attributes id="n6"><nvpair id="n61" name="rack" value="r7"/></instance_attributes></node></nodes><resources>
+<primitive id="psu1" class="stonith" type="fence_pdu"/><primitive id="psu2" class="stonith" type="fence_pdu"/>
+<primitive id="psu3" class="stonith" type="fence_pdu"><meta_attributes id="m3"><nvpair id="m31" name="target-role" value="Stopped"/></meta_attributes></primitive>
+</resources><constraints/><fencing-topology>
+<fencing-level id="l1" target-pattern="node.*" index="1" devices="psu1"/>
+<fencing-level id="l2" target="node2" index="1" devices="psu1,psu3"/>
+<fencing-level id="l3" target="node3" index="1" devices="psu1,psu2"/>
+<fencing-level id="l4" target="node4" index="1" devices="psu1"/>
+<fencing-level id="l5" target="node4" index="1" devices="psu2"/>
+<fencing-level id="l6" target-attribute="rack" target-value="r7" index="2" devices="psu2"/>
+<fencing-level id="l7" target="node7" index="10" devices="psu1,psu2"/>
+</fencing-topology></configuration><status/></cib>`
+
+func TestTopologyDeterminesTheLevels(t *testing.T) {
+	root, err := document.Parse([]byte(topologyConfig))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, tc := range []struct{ name, target, want string }{
+		{"a pattern matches", "node1", "[[psu1]]"},
+		{"a level with a stopped device is unusable", "node2", "[]"},
+		{"a name takes precedence over a pattern", "node3", "[[psu1 psu2]]"},
+		{"elements with the same index form one level", "node4", "[[psu1 psu2]]"},
+		{"old schemas allow an index above 9", "node7", "[[psu1 psu2]]"},
+		{"the first matching pattern or attribute is used", "node5", "[[psu1]]"},
+		{"an attribute matches", "db6", "[[psu2]]"},
+	} {
+		var got [][]string
+		for _, level := range LevelsTo("off", root, Registered(root, wall, ""), tc.target) {
+			got = append(got, IDs(level))
+		}
+		if fmt.Sprint(got) != tc.want {
+			t.Errorf("%s: the levels of %s are %v, want %s", tc.name, tc.target, got, tc.want)
+		}
 	}
 }

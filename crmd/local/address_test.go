@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/internal/roll"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -37,7 +38,7 @@ func TestActiveRemoteNodeCannotSwitchMachines(t *testing.T) {
 		l := nodeRunning(t, orderedConfig)
 		l.Root = root
 		l.ReadOptions()
-		r := &remote{machine: newMachine(l.Cluster, "far", "far"), address: c.address}
+		r := &remote{machine: newMachine(l.Cluster, roll.Remote("far"), "far", "far"), address: c.address}
 		if got := l.isAnotherMachine(r, lrmd.Snapshot{Strays: c.running}); got != c.isRefused {
 			t.Errorf("%s: the machine is refused: %t, want %t", title, got, c.isRefused)
 		}

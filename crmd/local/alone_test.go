@@ -11,8 +11,11 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/devices"
+	"github.com/quorate/quorate/crmd/guard"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/lrmd"
 )
 
@@ -27,14 +30,15 @@ const quorumLossConfig = `<cib><configuration><crm_config><cluster_property_set 
 // nodeRunning returns a node on which the given resources were started in the given order.
 func nodeRunning(t *testing.T, cib string, resources ...string) *Node {
 	t.Helper()
-	v := view.New(view.DefaultConfig(1, "node1", func() string { return "0ff25b6c-8ee4-4878-b36a-99f2d58b0d9f" }))
+	v := view.New(view.DefaultConfig(1, "node1", func() string { return "0ff25b6c-8ee4-4878-b36a-99f2d58b0d9f" }), step.Time{})
 	root, err := document.Parse([]byte(cib))
 	if err != nil {
 		t.Fatal(err)
 	}
 	v.Root = root
 	v.ReadOptions()
-	l := New(v)
+	v.Peers.Get(2).Name = "node2" // absent, so it may be in another partition
+	l := newNode(v)
 	for i, r := range resources {
 		l.LRMResult(lrmd.Result{Op: lrmd.Op{
 			Resource: r, Agent: lrmd.Agent{Class: "ocf", Provider: "pacemaker", Type: "Dummy"}, Action: "start",
@@ -123,13 +127,13 @@ func TestLosingQuorumStopsResourcesIfFencingIsDisabled(t *testing.T) {
 // This test checks that a controller waits for the executor's snapshot before it leaves the cluster. A controller
 // that is told to shut down right after a restart does not know yet which resources are running on its node.
 func TestShutdownWaitsForExecutorSnapshot(t *testing.T) {
-	v := view.New(view.DefaultConfig(1, "node1", func() string { return "0ff25b6c-8ee4-4878-b36a-99f2d58b0d9f" }))
+	v := view.New(view.DefaultConfig(1, "node1", func() string { return "0ff25b6c-8ee4-4878-b36a-99f2d58b0d9f" }), step.Time{})
 	root, err := document.Parse([]byte(quorumLossConfig))
 	if err != nil {
 		t.Fatal(err)
 	}
 	v.Root = root
-	l := New(v)
+	l := newNode(v)
 	l.Now.Wall = time.Unix(1600000000, 0)
 	l.Shutdown(7)
 	for _, a := range v.Take() {
@@ -147,10 +151,22 @@ func TestShutdownWaitsForExecutorSnapshot(t *testing.T) {
 		t.Errorf("%q, want %q; left %v", got, want, l.Left())
 	}
 	// If the executor never answers, the node leaves without the executor's snapshot.
-	l = New(view.New(v.Cfg))
+	l = newNode(view.New(v.Cfg, step.Time{}))
 	l.Shutdown(7)
 	l.Timer(timerAlone)
 	if !l.Left() {
 		t.Error("the node keeps waiting for an executor that does not answer")
 	}
+}
+
+func newNode(v *view.Cluster) *Node {
+	g := guard.New(v)
+	return New(v, g, devices.New(v, g))
+}
+
+// deliverOrder delivers an order from the node's DC.
+func deliverOrder(l *Node, m *wire.Invoke) {
+	sender := l.Peers.Get(l.DC.Node)
+	sender.Member = l.DC
+	l.OnInvoke(sender, m, false)
 }

@@ -14,6 +14,7 @@ import (
 func TestUnfencedNodeStopsResourcesWhenQuorumLeaseExpires(t *testing.T) {
 	for votes, stops := range map[uint32]int{3: 2, 1: 0} {
 		l := nodeRunning(t, fmt.Sprintf(quorumLossConfig, "false", "stop"), "fs", "ip")
+		l.Peers.Get(2).Ring = true
 		l.Member, l.HaveQuorum = messaging.MemberID{Node: 1}, true
 		l.Quorum = messaging.QuorumView{ExpectedVotes: 3, Quorum: 2, TotalVotes: votes}
 		l.QuorumLost()

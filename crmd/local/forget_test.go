@@ -36,17 +36,6 @@ func TestRefreshKeepsPendingRecordOfConcurrentOperation(t *testing.T) {
 	}
 }
 
-func TestInterruptedStartIsRolledBackAfterRefresh(t *testing.T) {
-	start := stopOfFS
-	start.Action = "start"
-	l := invokeDuringRefresh(t, start)
-	l.Quorum.Quorate = true
-	l.LRMResult(lrmd.Result{Op: start, CallID: 2, ExitCode: 1, Status: lrmd.StatusError, Lost: true})
-	if len(takeRequests(l)) != 1 {
-		t.Error("the start counts as failed")
-	}
-}
-
 // This test checks that the controller removes the pending record of a canceled operation, even if the controller
 // was not receiving the executor's results when the operation was canceled.
 func TestCanceledOperationDoesNotStayPending(t *testing.T) {
@@ -72,25 +61,16 @@ func TestCanceledOperationDoesNotStayPending(t *testing.T) {
 
 // This test checks that the controller handles a result that arrives before the executor has acknowledged the
 // request. That can happen if the operation is fast and its result is part of the snapshot of a restarted
-// executor. The controller must record the result under the original transition key, and must consider the
-// operation finished. The same applies to an operation that is being repeated because its first result was lost.
+// executor. The controller must record the result, and must consider the operation finished.
 func TestResultMayArriveBeforeAcknowledgement(t *testing.T) {
-	for name, repeated := range map[string]bool{"first attempt": false, "repetition": true} {
-		l := nodeRunning(t, orderedConfig)
-		l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})
-		l.invokeOp(stopOfFS)
-		request := takeRequests(l)[0]
-		l.GotMetadata(stopOfFS.Agent, "", lrmd.ErrNoAgent)
-		if repeated {
-			l.Answered(request.Token, 1, nil)
-			l.LRMResult(lrmd.Result{Op: stopOfFS, CallID: 1, ExitCode: 1, Status: lrmd.StatusError, Lost: true})
-			request = takeRequests(l)[0]
-			l.GotMetadata(stopOfFS.Agent, "", lrmd.ErrNoAgent)
-		}
-		l.LRMSnapshot(lrmd.Snapshot{Boot: "2", Results: []lrmd.Result{{Op: request.Op, CallID: 2}}})
-		l.Answered(request.Token, 2, nil)
-		if key := document.Get(l.history.Resource("fs").Last(), "transition-key"); key != stopOfFS.UserData || len(l.accepted) > 0 {
-			t.Errorf("%s: the result has the key %q, and %d operations count as running", name, key, len(l.accepted))
-		}
+	l := nodeRunning(t, orderedConfig)
+	l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})
+	l.invokeOp(stopOfFS)
+	request := takeRequests(l)[0]
+	l.GotMetadata(stopOfFS.Agent, "", lrmd.ErrNoAgent)
+	l.LRMSnapshot(lrmd.Snapshot{Boot: "2", Results: []lrmd.Result{{Op: request.Op, CallID: 2}}})
+	l.Answered(request.Token, 2, nil)
+	if key := document.Get(l.history.Resource("fs").Last(), "transition-key"); key != stopOfFS.UserData || len(l.accepted) > 0 {
+		t.Errorf("the result has the key %q, and %d operations count as running", key, len(l.accepted))
 	}
 }

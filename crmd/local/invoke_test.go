@@ -17,8 +17,8 @@ import (
 
 // A stop must cancel a recurring monitor even if the monitor has not reported its first result.
 func TestStoppingAResourceCancelsItsPendingMonitor(t *testing.T) {
-	v := view.New(view.DefaultConfig(1, "node1", func() string { return "0ff25b6c-8ee4-4878-b36a-99f2d58b0d9f" }))
-	l := New(v)
+	v := view.New(view.DefaultConfig(1, "node1", func() string { return "0ff25b6c-8ee4-4878-b36a-99f2d58b0d9f" }), step.Time{})
+	l := newNode(v)
 	op := func(action string, every time.Duration, id int) lrmd.Op {
 		return lrmd.Op{
 			Resource: "r0", Agent: lrmd.Agent{Class: "ocf", Provider: "pacemaker", Type: "Dummy"}, Action: action, Interval: every,

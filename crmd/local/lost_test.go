@@ -26,28 +26,26 @@ func takeRequests(l *Node) []step.Execute {
 	return list
 }
 
-// This test checks that an operation is repeated exactly once, even if the executor reports twice that the
-// operation was lost. The executor dies before it answers a stop request, and the snapshot of the new executor
-// lists the stop as lost. The controller then resends the request, which makes the new executor report the loss a
-// second time. The test covers three cases: the second report arrives before the answer to the request, after the
-// answer, or not at all.
-func TestLostOperationIsRepeatedOnlyOnce(t *testing.T) {
+// An interrupted stop must not count as failed, which would get the node fenced. The DC plans it again.
+func TestLostStopIsWithdrawn(t *testing.T) {
 	for _, report := range []string{"missed", "before the answer", "after the answer"} {
 		l := nodeRunning(t, orderedConfig)
-		l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})
+		started := lrmd.Result{Op: opOfFS("start", 2, 0), CallID: 1}
+		l.LRMSnapshot(lrmd.Snapshot{Boot: "1", Results: []lrmd.Result{started}})
 		l.invokeOp(stopOfFS)
 		request := takeRequests(l)[0]
-		lost := lrmd.Result{Op: stopOfFS, CallID: 1, ExitCode: 1, Status: lrmd.StatusError, Lost: true}
-		l.LRMSnapshot(lrmd.Snapshot{Boot: "2", Results: []lrmd.Result{lost}})
+		lost := lrmd.Result{Op: stopOfFS, CallID: 2, ExitCode: 1, Status: lrmd.StatusError, Lost: true}
+		l.LRMSnapshot(lrmd.Snapshot{Boot: "2", Results: []lrmd.Result{started, lost}})
 		if report == "before the answer" {
 			l.LRMResult(lost)
 		}
-		l.Answered(request.Token, 1, nil)
+		l.Answered(request.Token, 2, nil)
 		if report == "after the answer" {
 			l.LRMResult(lost)
 		}
-		if n := len(takeRequests(l)); n != 1 {
-			t.Errorf("report %s: the stop was repeated %d times", report, n)
+		r := l.history.Resource("fs")
+		if n := len(takeRequests(l)); n > 0 || r.Records["fs_last_failure_0"] != nil || document.Get(r.Last(), "operation") != "start" {
+			t.Errorf("report %s: %d requests followed, and the history is %s", report, n, document.Compact(r.Element()))
 		}
 	}
 }

@@ -57,7 +57,7 @@ func TestReloadWaitsForFreshAgentMetadata(t *testing.T) {
 		l.recordPending(start)
 		l.GotMetadata(start.Agent, reloadingAgent, nil)
 		l.LRMResult(lrmd.Result{Op: start, CallID: 1})
-		l.OnInvoke(l.DC, &wire.Invoke{To: l.Cfg.Self, Key: opOfFS("reload-agent", 2, 0).UserData, Action: graph.Action{
+		deliverOrder(l, &wire.Invoke{To: l.Cfg.Self, Key: opOfFS("reload-agent", 2, 0).UserData, Action: graph.Action{
 			Kind: graph.RscOp, Operation: "reload-agent", OnNode: l.name,
 			Primitive:  &graph.Primitive{ID: "fs", Class: start.Agent.Class, Provider: start.Agent.Provider, Type: start.Agent.Type},
 			Attributes: []graph.Attr{{Name: "port", Value: "8080"}},

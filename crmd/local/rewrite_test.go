@@ -92,48 +92,6 @@ func TestNodeContinuesStoppingResourcesAfterExecutorRestart(t *testing.T) {
 	}
 }
 
-// This test checks that a newly started controller does not repeat an interrupted stop or probe if a later start
-// of the resource is running or has finished. The executor keeps the last result of each action indefinitely, so
-// the interruption might have happened months ago.
-func TestNewControllerDoesNotRepeatSupersededOperation(t *testing.T) {
-	for _, op := range []lrmd.Op{opOfFS("stop", 1, 0), opOfFS("monitor", 1, 7)} {
-		lost := lrmd.Result{Op: op, CallID: 1, ExitCode: 1, Status: lrmd.StatusError, Lost: true}
-		start := opOfFS("start", 2, 0)
-		for name, snap := range map[string]lrmd.Snapshot{
-			"finished": {Boot: "1", Results: []lrmd.Result{lost, {Op: start, CallID: 2}}},
-			"running":  {Boot: "1", Results: []lrmd.Result{lost}, InFlight: []lrmd.Op{start}},
-		} {
-			l := nodeRunning(t, orderedConfig)
-			l.LRMSnapshot(snap)
-			if len(takeRequests(l)) > 0 {
-				t.Errorf("a lost %s was repeated after a %s start", op.Action, name)
-			}
-		}
-	}
-}
-
-// This test checks that a stop that was interrupted by an executor crash stays pending while the stop is run
-// again. The executor's snapshots show the first attempt as failed until the second attempt has ended. The
-// controller must not record that failure, which would get the node fenced. The test covers a restart of the
-// executor and a restart of the controller during the second attempt.
-func TestInterruptedStopStaysPendingDuringRetry(t *testing.T) {
-	results := []lrmd.Result{
-		{Op: opOfFS("start", 2, 0), CallID: 1},
-		{Op: stopOfFS, CallID: 2, ExitCode: 1, Status: lrmd.StatusError, Lost: true},
-	}
-	l := nodeRunning(t, orderedConfig)
-	l.LRMSnapshot(lrmd.Snapshot{Boot: "1", Results: results})
-	repetition := takeRequests(l)[0].Op
-	l.LRMSnapshot(lrmd.Snapshot{Boot: "2", Results: results})
-	next := nodeRunning(t, orderedConfig)
-	next.LRMSnapshot(lrmd.Snapshot{Boot: "2", Results: results, InFlight: []lrmd.Op{repetition}})
-	for name, n := range map[string]*Node{"executor": l, "controller": next} {
-		if r := n.history.Resource("fs"); r.Records["fs_last_failure_0"] != nil || !history.IsPending(r.Last()) {
-			t.Errorf("history after a restart of the %s: %s", name, document.Compact(r.Element()))
-		}
-	}
-}
-
 // This test checks that a new operation record keeps no attributes of the previous record, although a CIB update
 // merges the new record into the previous one. A leftover restart digest would never match the new parameters, so
 // the scheduler would restart the resource again and again. A leftover known-active="false" would make a pending

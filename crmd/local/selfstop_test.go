@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/hold"
 )
 
 // orderedConfig is a configuration with the resources "fs", "log" and "app". A mandatory constraint orders "app"
@@ -76,6 +77,7 @@ func TestNodeWithoutDCAlsoStopsUnprobedResources(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	l.Now.Wall = time.Unix(1600000000, 0)
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1", Strays: []string{"fs", "app", "deleted"}})
+	l.OnHolds(hold.Update{Seal: "s", Holds: []hold.Hold{{Resource: "app"}, {Resource: "deleted"}, {Resource: "fs"}}})
 	l.QuorumLost()
 	ops, got := runOperations(l, "")
 	if want := []string{"stop app", "stop fs"}; !slices.Equal(got, want) {

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/lrmd"
-	"github.com/quorate/quorate/lrmd/certificate"
+	"github.com/quorate/quorate/lrmd/hold"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -35,10 +35,9 @@ func joinedNode(t *testing.T, config string, resources ...string) *Node {
 
 // orderAction delivers an action from the DC, and reports whether the node has submitted it.
 func orderAction(l *Node, action, rsc string) bool {
-	l.OnInvoke(l.DC, &wire.Invoke{To: l.Cfg.Self, Key: "7:2:0:5deba8b6-2436-43a6-9997-b1b9006f030f", Action: graph.Action{
+	deliverOrder(l, &wire.Invoke{To: l.Cfg.Self, Key: "7:2:0:5deba8b6-2436-43a6-9997-b1b9006f030f", Action: graph.Action{
 		Kind: graph.RscOp, Operation: action, OnNode: l.name,
-		Primitive:  &graph.Primitive{ID: rsc, Class: "ocf", Provider: "pacemaker", Type: "Dummy"},
-		Attributes: []graph.Attr{{Name: certificate.Param, Value: rsc}},
+		Primitive: &graph.Primitive{ID: rsc, Class: "ocf", Provider: "pacemaker", Type: "Dummy"},
 	}})
 	return len(takeRequests(l)) > 0
 }
@@ -129,19 +128,16 @@ func TestShutdownAfterQuorumLossObeysOrderingConstraints(t *testing.T) {
 }
 
 // This test checks that a node that shuts down without a DC also stops a resource that has just migrated to the
-// node. The resource "app" has migrated from node2 to node1, but the only evidence is a successful migrate_to in
-// the history of node2. When node1 shuts down, it must stop "app" and then "fs".
+// node. The resource "app" has migrated from node2 to node1, but the only evidence is its hold.
+// When node1 shuts down, it must stop "app" and then "fs".
 func TestShutdownWithoutDCStopsNewlyMigratedResource(t *testing.T) {
-	const status = `<status><node_state id="1" uname="node1"><lrm id="1"/></node_state>
-<node_state id="2" uname="node2"><lrm id="2"><lrm_resources><lrm_resource id="app" class="ocf" provider="pacemaker" type="Dummy">
-<lrm_rsc_op id="app_migrate_to_0" operation="migrate_to" call-id="5" rc-code="0" op-status="0" interval="0"
-  migrate_source="node2" migrate_target="node1"/></lrm_resource></lrm_resources></lrm></node_state></status></cib>`
 	for _, fencing := range []string{"true", "false"} {
-		config := strings.NewReplacer("</cib>", status, `value="false"`, `value="`+fencing+`"`).Replace(orderedConfig)
+		config := strings.ReplaceAll(orderedConfig, `value="false"`, `value="`+fencing+`"`)
 		l := joinedNode(t, config, "fs")
 		probe := stopOfFS
 		probe.Resource, probe.Action = "app", "monitor"
 		l.LRMResult(lrmd.Result{Op: probe, CallID: 2, ExitCode: 7})
+		l.OnHolds(hold.Update{Seal: "s", Holds: []hold.Hold{{Resource: "app"}, {Resource: "fs"}}})
 		l.joined = 0
 		l.Shutdown(7)
 		l.Timer(timerAlone)

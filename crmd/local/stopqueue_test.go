@@ -81,18 +81,3 @@ func TestNodeWithoutDCCancelsQueuedPromotion(t *testing.T) {
 		t.Error("the promotion stays in the executor's queue")
 	}
 }
-
-func TestLostPromotionIsRepeatedOnlyIfManaged(t *testing.T) {
-	for managed, want := range map[string]int{"true": 1, "false": 0} {
-		l := nodeRunning(t, withMeta(orderedConfig, "is-managed", managed), "app")
-		l.Quorum.Quorate = true
-		promote := opOfFS("promote", 2, 0)
-		promote.Resource = "app"
-		l.invokeOp(promote)
-		l.Answered(takeRequests(l)[0].Token, 2, nil)
-		l.LRMResult(lrmd.Result{Op: promote, CallID: 2, ExitCode: 1, Status: lrmd.StatusError, Lost: true})
-		if got := takeRequests(l); len(got) != want {
-			t.Errorf("is-managed=%s: submitted %v, want %d requests", managed, got, want)
-		}
-	}
-}

@@ -49,7 +49,7 @@ func TestStopOfUniqueClonePassesInstanceNumber(t *testing.T) {
 func TestFormerlyUniqueInstanceStopsUnderItsOldID(t *testing.T) {
 	for running, want := range map[string]string{"ip:2": "ip:2", "ip": "ip", "ip:1": "ip"} {
 		l := joinedNode(t, orderedConfig, running)
-		l.OnInvoke(l.DC, &wire.Invoke{To: l.Cfg.Self, Key: stopOfFS.UserData, Action: graph.Action{
+		deliverOrder(l, &wire.Invoke{To: l.Cfg.Self, Key: stopOfFS.UserData, Action: graph.Action{
 			Kind: graph.RscOp, Operation: "stop", OnNode: l.name,
 			Primitive: &graph.Primitive{ID: "ip", LongID: "ip:2", Class: "ocf", Provider: "pacemaker", Type: "Dummy"},
 		}})

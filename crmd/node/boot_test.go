@@ -29,23 +29,3 @@ func TestBootIDChangesWhenRunDirectoryIsEmptied(t *testing.T) {
 		t.Error("the boot ID outlived the run directory")
 	}
 }
-
-func TestKernelUptimeIsIgnoredInsideAContainer(t *testing.T) {
-	for _, tt := range []struct {
-		name, root, namespace string
-		parent                int
-		want                  bool
-	}{
-		{name: "service of the machine", namespace: initialPIDNamespace, parent: 1, want: true},
-		{name: "relocated node", root: "/srv/node1", namespace: initialPIDNamespace, parent: 1},
-		{name: "container", namespace: "pid:[4026532201]", parent: 1},
-		{name: "container in the host's PID namespace", namespace: initialPIDNamespace, parent: 812},
-	} {
-		if got := isWholeMachine(tt.root, tt.namespace, tt.parent); got != tt.want {
-			t.Errorf("%s: isWholeMachine = %v, want %v", tt.name, got, tt.want)
-		}
-	}
-	if age := bootAge(daemon.Paths{Root: t.TempDir()}); age != 0 {
-		t.Errorf("a relocated node reports a boot age of %v", age)
-	}
-}

@@ -6,6 +6,7 @@ package view
 import (
 	"testing"
 
+	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -23,7 +24,7 @@ func TestDCWaitsIndefinitelyForANewerCIBOnlyIfQuorumNeedsAMajority(t *testing.T)
 		"quorum device":     {messaging.QuorumView{Nodes: []messaging.Node{in, in}, Flags: []string{"Qdevice"}}, false},
 		"last_man_standing": {messaging.QuorumView{Nodes: []messaging.Node{in, in, out, out}}, false},
 	} {
-		c := New(Config{})
+		c := New(Config{NewID: func() string { return "id" }}, step.Time{})
 		c.Quorum = tc.quorum
 		c.CIBCheck.Answered(false, c.Now.Mono)
 		if !c.DistrustsCIB() {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -33,7 +34,7 @@ func TestRemoteNodeCanReuseNameOfRemovedNode(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			c := New(DefaultConfig(1, "node1", nil))
+			c := New(DefaultConfig(1, "node1", func() string { return "id" }), step.Time{})
 			c.Root = root
 			c.ReadOptions()
 			c.Peers.Get(4).Ring = tc.isInRing
