@@ -25,18 +25,13 @@ if MUTANT {
 		"cib/replica/sync.go", "c.claimsQuorum(sameGroup)",
 		`$0 || MUTANT && c.lineage != "" && !c.minority && c.root.SelectAttrValue("have-quorum", "0") == "1"`,
 	}
+	ignoreLimits   = edit{"crmd/internal/roll/table.go", "if len(others) >= c.Limit", "$0 && !MUTANT"}
+	probeNothing   = edit{"crmd/dc/overlay.go", "if len(unseen) == 0", "$0 || MUTANT"}
+	pinNothing     = edit{"lrmd/hold/ledger.go", "func OfPin(resource, source string) []Hold {", "$0\nif MUTANT { return nil }"}
 	inheritNothing = edit{"crmd/dc/inherit.go", "adoptPendingOps(r *run) *run {", "$0\nif MUTANT { return r }"}
 	ignoreQueueing = edit{
 		"crmd/dc/inherit.go", "mayBeQueued(r *run, f *runningAction) bool {",
 		"$0\nif MUTANT { return false }",
-	}
-	certifyStartOnly = edit{
-		"lrmd/certificate/certificate.go", "func Check(op lrmd.Op) error {",
-		"$0\nif MUTANT && op.Action != \"start\" { return nil }",
-	}
-	overlookArrivals = edit{
-		"crmd/dc/certify.go", "findMigrationTo(rsc, uuid, name string, lastRecord *etree.Element) *etree.Element {",
-		"$0\nif MUTANT { return nil }",
 	}
 )
 
@@ -50,25 +45,15 @@ var mutants = map[string][]edit{
 		{"crmd/local/selfstop.go", "id int, op lrmd.Op) {", "$0\nif MUTANT { op.Params = map[string]string{} }"},
 		{"lrmd/instance.go", "func (res Result) ShowsActive() bool {", "$0\nif MUTANT { return false }"},
 	},
-	"watchdog-behind-a-one-way-link": {
-		{"crmd/local/watchdog.go", "unproven := !l.hasValidLease()", "$0 && !MUTANT"},
-		{"crmd/local/evidence.go", "lease time.Duration) time.Duration {", "$0\nif MUTANT { return 2 * timeout }"},
-	},
-	"fenced-once-and-left-in-maintenance": {
-		{
-			"crmd/dc/fence.go", "isFenced(n *peer.Node) bool {",
-			"$0\nif MUTANT && n != nil && f.Record(n).ExpectedDown() && len(f.Fences.Shown(n.Name)) > 0 { return true }",
-		},
-	},
 	"start-while-the-executor-restarts": {
 		{"crmd/local/lrm.go", "op := l.unfinishedOps[key]; !restored[key]", "$0 && !(MUTANT && l.isHanded(key))"},
 	},
 	"new-dc-during-a-demotion": {
 		{"pengine/status/result.go", "r.Set(DemotePending)", "if MUTANT { r.Role = RoleUnpromoted; break }\n$0"},
 		inheritNothing,
-		certifyStartOnly,
+		ignoreLimits,
 	},
-	"new-dc-during-a-long-start": {inheritNothing, ignoreQueueing},
+	"new-dc-during-a-long-start": {inheritNothing, ignoreQueueing, ignoreLimits},
 	"stops-wait-in-the-queue":    {ignoreQueueing},
 	"refresh-cancels-a-queued-stop": {
 		{"lrmd/queue/cancel.go", `(e.op.Action == "stop" || e.op.Action == "demote" || e.op.Action == "notify")`, "$0 && !MUTANT"},
@@ -81,14 +66,10 @@ var mutants = map[string][]edit{
 			"pengine/sched/graph.go", "prio = max(prio, min(a.rsc.Priority, infinity-1))",
 			"$0\nif MUTANT { prio = max(prio, a.rsc.Priority) }",
 		},
-		certifyStartOnly,
+		ignoreLimits,
 	},
 	"scheduler-stays-down": {
 		{"crmd/core/daemons.go", "checkDaemons() {", "$0\nif MUTANT { return }"},
-	},
-	"controller-in-a-crash-loop": {
-		{"crmd/internal/nodes/crashes.go", "if c.unjoined == 0", "$0 || MUTANT"},
-		{"crmd/internal/nodes/crashes.go", "fencing bool) (next Mark) {", "$0\nif MUTANT { return Mark{} }"},
 	},
 	"failure-after-the-clock-was-set-back": {
 		{
@@ -100,7 +81,7 @@ var mutants = map[string][]edit{
 		{"pengine/status/migration.go", "target.MigrationPending = true", "$0 && !MUTANT"},
 		{"pengine/replan/next.go", `"CRM_meta_migrate_target"); target != ""`, "$0 && !MUTANT"},
 		{"pengine/status/migrationtarget.go", "secureAbsentTarget(r *Resource, target *Node) {", "$0\nif MUTANT { return }"},
-		overlookArrivals,
+		pinNothing,
 	},
 	"journal-misses-a-start": {
 		{"lrmd/journal/journal.go", "j.gap = true", "if MUTANT { return nil }\n$0"},
@@ -125,33 +106,13 @@ var mutants = map[string][]edit{
 	"remote-node-shuts-down": {
 		{"pengine/status/node.go", "case n.IsRemote() && n.RemoteAbsent", "$0 && !MUTANT"},
 	},
-	"controller-restarts-while-the-device-hangs": {
-		{
-			"crmd/internal/nodes/incarnation.go", "Identify(in Introduction, now time.Duration) {",
-			"$0\nif MUTANT { in.Boot, in.BootAge = \"\", 0 }",
-		},
-		{
-			"crmd/fencing/coordinator.go", "c.withdraw(m, o, why)",
-			"if MUTANT && c.hasRebooted(m, o) { c.finish(m, o, \"\"); return }\n$0",
-		},
-	},
 	"migration-is-interrupted": {
 		{"pengine/status/migrationorder.go", "if belongs, known := BelongsToMigration(", "if MUTANT { return from }\n$0"},
-		overlookArrivals,
-	},
-	"fencing-after-the-history-was-cleared": {
-		{
-			"crmd/fencing/log.go", "func (l *Log) Clear(target string) {",
-			"$0\nif MUTANT { l.inTransit = append(l.inTransit, l.results...) }",
-		},
-		{"crmd/fencing/coordinator.go", "sameBoot := ", "$0MUTANT || "},
+		pinNothing,
 	},
 
 	"reload-of-a-monitored-service": {
 		{"pengine/sched/history.go", "func (r *rsc) reload(n *node) {", "$0\nif MUTANT { return }"},
-	},
-	"requested-fencing-with-a-lying-device": {
-		{"crmd/calls/fence.go", "!b.CutsOff(e.Device)", "$0 && !MUTANT"},
 	},
 
 	// These mutants show that the checks of the log, of unrelated stops and of blocks can fail.
@@ -164,52 +125,71 @@ var mutants = map[string][]edit{
 	"lost-node-leaves-other-resources-alone": {
 		{"pengine/sched/criteria.go", "r.Stickiness < 1", "$0 || MUTANT"},
 	},
-	"confirmation-ends-the-wait-for-a-broken-device": {
-		{"crmd/core/messages.go", "c.dc.OnFenceManual(m.FenceManual)", "if !MUTANT { $0 }"},
-	},
 	"start-of-an-absent-node-ends-the-wait-for-its-cib": {
-		{"crmd/local/current.go", "func (l *Node) showOutdatedCIB() {", "$0\nif MUTANT { return }"},
+		{"crmd/local/cibcheck.go", "func (l *Node) showOutdatedCIB() {", "$0\nif MUTANT { return }"},
 	},
 
-	// The remaining mutants show that the checkers can detect bugs in three areas: late answers from fence
-	// devices, fencing levels, and storage fencing.
-	"late-answer-confirms-a-later-loss": {
-		{"crmd/internal/nodes/late.go", "func (r *Record) Heard() {", "$0\nif MUTANT { return }\n"},
-		{"crmd/internal/nodes/late.go", "explained := late.answered.At", "if MUTANT { r.Fence(late.Report, now); return true }\n$0"},
+	// The remaining mutants each remove a rule of the roll call, or of the code that supplies its facts.
+	"detached-node-returns-behind-a-partition": {
+		{"crmd/internal/roll/member.go", `Holds: m.Own(m.self, "")`, "Holds: map[bool][]hold.Hold{false: m.Own(m.self, \"\")}[MUTANT]"},
+	},
+	"fenced-once-and-left-in-maintenance": {
+		{"crmd/internal/roll/member.go", "if _, isKnown := m.memory[from]; isKnown", "$0 && !MUTANT"},
+	},
+	"device-answers-after-the-dc-has-regained-quorum": {
+		{"crmd/internal/roll/job.go", "outdateJobs(matches func(*Job) bool) {", "$0\nif MUTANT { return }"},
+	},
+	"start-waits-in-a-paused-controller": {
+		{"crmd/local/orders.go", "case m.Claim == nil:\n\t\tl.runOrder(", "case MUTANT:\nl.runOrder(from, m, hold.Permit{})\n$0"},
+	},
+	"refresh-erases-a-result-that-the-dc-missed": {
+		{"lrmd/hold/ledger.go", "r.add(r.pending[call]...)", "if !MUTANT { $0 }"},
+	},
+	"vm-that-arrives-after-probe-is-not-duplicated": {
+		{"lrmd/hold/ledger.go", "if !r.wasPinned && !r.isPinned()", "$0 || MUTANT"},
+	},
+	"refresh-while-a-failed-migration-still-runs": {pinNothing, probeNothing},
+	"watchdog-behind-a-one-way-link": {
+		{"crmd/guard/watchdog.go", "case !g.hasLease() && (needsLease || !countsDown)", "$0 && !MUTANT"},
+		{"crmd/guard/watchdog.go", "func ResetTime(t terms.Terms) time.Duration {", "$0\nif MUTANT { return t.Watchdog }\n"},
+	},
+	"quorum-returns-before-the-watchdog-fires": {
+		{"crmd/guard/lease.go", "lapsesWithLease() bool {", "$0\nif MUTANT { return false }"},
+		{"crmd/guard/watchdog.go", "func (g *Guard) IsBeingFenced() bool {", "$0\nif MUTANT { return false }"},
+	},
+	"requested-fencing-with-a-lying-device": {
+		{"crmd/devices/confirm.go", `case j.Job.Action == "on", target == ""`, "$0, MUTANT"},
+	},
+	"confirmation-ends-the-wait-for-a-broken-device": {
+		{"crmd/devices/confirm.go", `} else if target != ""`, "$0 && !MUTANT"},
 	},
 	"second-power-strip-fails": {
-		{"crmd/fencing/op.go", "if l := o.levels[0]; l.currentStep().lenient", "$0 || MUTANT"},
+		{"crmd/devices/runner.go", "case st.Restores", "$0 || MUTANT"},
 	},
 	"cut-off-node-returns-with-its-service": {
 		{"pengine/sched/steps.go", "if r.Is(status.NeedsUnfencing)", "$0 && !MUTANT"},
 		{"pengine/sched/primitive.go", "s.c.EnableUnfencing && r.Is(status.NeedsUnfencing)", "$0 && !MUTANT"},
-		{"crmd/dc/unfence.go", "mayBeCutOff bool) string {", "$0\nif MUTANT { return \"\" }"},
+		{"crmd/devices/unfence.go", "oldCopyOn(name string) string {", "$0\nif MUTANT { return \"\" }"},
 	},
-	"level-fails-after-it-cut-a-member-off": {
-		{"crmd/dc/unfence.go", "requireUnfencing(target string) {", "$0\nif MUTANT { return }"},
+	"loser-of-storage-race-turns-off-the-winner": {
+		{"crmd/devices/unfence.go", "checkOwnAccess(j *job) bool {", "$0\nif MUTANT { return false }"},
 		ignoreOwnStatus,
 	},
+	"level-fails-after-it-cut-a-member-off":       {ignoreOwnStatus},
 	"storage-agent-outlives-its-controller":       {ignoreOwnStatus},
-	"loser-of-storage-race-turns-off-the-winner":  {ignoreOwnStatus},
 	"storage-fencing-is-forgotten-in-maintenance": {ignoreOwnStatus},
 	"storage-agent-acts-after-a-merge": {
-		{"crmd/local/access.go", "if l.access.hasJoined && l.access.unfencing != nil", "$0 && !MUTANT"},
-	},
-	"target-reboots-during-a-later-delay": {
-		{"crmd/fencing/recall.go", "whyRecall(m callContext, o *op) string {", "$0\nif MUTANT && o.levels[0].at > 0 { return \"\" }"},
-		{"crmd/local/conditions.go", "whyTargetEscaped(d delayedRun) string {", "$0\nif MUTANT { return \"\" }"},
-	},
-	"paused-dc-receives-its-fencing-request-after-a-merge": {
-		{"crmd/local/conditions.go", "return run.Action != \"on\" && n != nil", "$0 && !MUTANT"},
+		{"crmd/devices/access.go", "if a.unfencing != nil {", "if a.unfencing != nil && !MUTANT {"},
 	},
 	"split-ends-during-the-delay-of-storage-fencing": {
 		{"crmd/dc/join.go", "if u != nil", "$0 && !MUTANT"},
 	},
-	"level-fails-before-it-cuts-a-member-off": {
-		{"crmd/dc/unfence.go", "at < 0 && !e.Abandoned", "$0 && !MUTANT"},
+	"controller-in-a-crash-loop": {
+		{"crmd/peer/liveness.go", "if n.unjoined == 0", "$0 || MUTANT"},
+		{"crmd/peer/liveness.go", "IsCrashLooping(now time.Duration) bool {", "$0\nif MUTANT { return false }"},
 	},
 }
 
 // ignoreOwnStatus injects the following bug. A fence device reports that a node has lost its access to storage,
 // but the node itself ignores the report.
-var ignoreOwnStatus = edit{"crmd/local/access.go", "case ev.IsCutOff && !a.isLost", "$0 && !MUTANT"}
+var ignoreOwnStatus = edit{"crmd/devices/access.go", "case ev.IsCutOff && !a.isLost", "$0 && !MUTANT"}
