@@ -80,7 +80,8 @@ type termsFile struct {
 	log  *slog.Logger
 }
 
-// load returns the stored terms, or the zero value if there are none.
+// load returns the stored terms, or the zero value if there are none. It syncs the file, because the previous controller may
+// have died in the middle of a write, and this one tells the other nodes that what it has read is stored.
 func (f termsFile) load() terms.File {
 	var stored terms.File
 	text, err := os.ReadFile(f.path)
@@ -88,6 +89,9 @@ func (f termsFile) load() terms.File {
 		err = json.Unmarshal(text, &stored)
 	}
 	if err == nil {
+		if err := f.sync(); err != nil {
+			f.log.Warn("cannot sync the fencing terms; repair the file system", "path", f.path, "error", err.Error())
+		}
 		return stored
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
@@ -95,6 +99,14 @@ func (f termsFile) load() terms.File {
 			"path", f.path, "error", err.Error())
 	}
 	return terms.File{}
+}
+
+func (f termsFile) sync() error {
+	file, err := os.Open(f.path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(file.Sync(), file.Close(), atomicfile.SyncDir(filepath.Dir(f.path)))
 }
 
 func (f termsFile) store(t terms.File) error {
