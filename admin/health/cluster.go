@@ -139,6 +139,9 @@ func (c *checker) checkNodeAttributes(cluster *status.Cluster, n *status.Node) {
 		c.add(Critical, Blocked, who, "%s starts no services, because %s", n.Name, why).
 			next("journalctl -e -u quorate-crmd -u quorate-lrmd").On = n.Name
 	}
+	if what := n.Attrs[crmd.AttrBlocked]; what != "" {
+		c.add(Critical, Blocked, who, "%s", what).next("journalctl -e -u quorate-crmd").On = n.Name
+	}
 	if n == cluster.DC && n.Attrs[crmd.AttrOutdatedCIB] != "" {
 		c.add(Critical, Blocked, who, "nothing is started, promoted or fenced, because a node that is not running cibd might have "+
 			"a newer configuration").next("crm cluster start --all")

@@ -229,8 +229,12 @@ func TestEachProblemInTheCIBGivesOneFinding(t *testing.T) {
 		"unmanaged":      {scenario{meta: pair("is-managed", "false")}, []string{unfenced, "WARNING maintenance web is not managed"}},
 		"maintenance":    {scenario{options: pair("maintenance-mode", "true")}, []string{unfenced, "WARNING maintenance maintenance mode"}},
 		"standby":        {scenario{attributes2: pair("standby", "on")}, []string{unfenced, "WARNING standby node2 "}},
-		"hung daemon":    {scenario{attributes2: pair("unusable-daemons", "lrmd")}, []string{"CRITICAL daemon node2: .*lrmd", unfenced}},
-		"offline":        {scenario{state2: `in_ccm="false" crmd="offline" join="down" expected="down"`}, []string{"WARNING node-offline node2 ", unfenced}},
+		"refused claim": {
+			scenario{attributes2: pair("recovery-blocked", "the start of web waits")},
+			[]string{"CRITICAL blocked the start of web waits", unfenced},
+		},
+		"hung daemon": {scenario{attributes2: pair("unusable-daemons", "lrmd")}, []string{"CRITICAL daemon node2: .*lrmd", unfenced}},
+		"offline":     {scenario{state2: `in_ccm="false" crmd="offline" join="down" expected="down"`}, []string{"WARNING node-offline node2 ", unfenced}},
 	} {
 		t.Run(name, func(t *testing.T) { expect(t, tt.observe(t), tt.want...) })
 	}
