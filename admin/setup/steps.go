@@ -140,7 +140,7 @@ func (c Cluster) await(host string, names []string) Step {
 // These shell scripts back up and restore a node's cluster files. $1 is the backup directory.
 const (
 	nodeFiles = `etc/corosync/corosync.conf etc/corosync/authkey etc/corosync/qdevice var/lib/corosync/ev_tracking ` +
-		`var/lib/corosync/quorum_device var/lib/pacemaker/cib/* var/lib/pacemaker/lrm/secrets`
+		`var/lib/corosync/quorum_device var/lib/pacemaker/cib/* var/lib/pacemaker/crmd/* var/lib/pacemaker/lrm/secrets`
 	moveFiles = `move() {
 	cd "$1"
 	for f in ` + nodeFiles + `; do

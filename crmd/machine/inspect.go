@@ -114,7 +114,7 @@ func inspectDisks(tree paths.Tree) []Disk {
 	seen := map[uint64]bool{}
 	for _, dir := range []string{
 		"/var/lib/pacemaker", "/var/lib/pacemaker/cib", "/var/lib/pacemaker/pengine", "/var/lib/pacemaker/lrmd",
-		"/var/lib/corosync", "/run/quorate", "/var/log", "/",
+		"/var/lib/pacemaker/crmd", "/var/lib/corosync", "/run/quorate", "/var/log", "/",
 	} {
 		var file unix.Stat_t
 		var fs unix.Statfs_t
