@@ -7,11 +7,13 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	crmdmachine "github.com/quorate/quorate/crmd/machine"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -27,6 +29,29 @@ func RemovalSkipsFencing(c *status.Cluster, n *status.Node) bool {
 	namesService := func(id string) bool { return isService(c.FindResource(id, status.MatchBasename)) }
 	return c.Options.FencingEnabled &&
 		(n.Unclean || slices.ContainsFunc(n.Running, isService) || slices.ContainsFunc(n.Unprobed, namesService))
+}
+
+// CheckStop returns an error if stopping the cluster daemons would reset one of the named nodes. That happens to a node that
+// leaves resources running while an absent node relies on it to reset itself. The function inspect, which can be slow, is called
+// only if resources would stay active.
+func CheckStop(c *status.Cluster, nodes []string, inspect func() []crmdmachine.Report) error {
+	stays := func(r *status.Resource) bool { return !r.Is(status.Managed) && !r.Is(status.FenceDevice) }
+	leavesResources := func(name string) bool {
+		n := c.FindNode(name)
+		return n != nil && slices.ContainsFunc(n.Running, stays)
+	}
+	if !slices.ContainsFunc(nodes, leavesResources) {
+		return nil
+	}
+	for _, m := range inspect() {
+		isStopped := slices.ContainsFunc(nodes, func(name string) bool { return strings.EqualFold(name, m.Node) })
+		if isStopped && len(m.ReliedOnBy) > 0 && leavesResources(m.Node) {
+			return fmt.Errorf("nothing was stopped, because %s would be reset: its unmanaged resources would keep running, and absent "+
+				"nodes rely on its watchdog (%s): start the cluster on those nodes, remove them, or let the cluster manage the "+
+				"resources again; crm --force accepts the reset", m.Node, strings.Join(m.ReliedOnBy, ", "))
+		}
+	}
+	return nil
 }
 
 // checkVacatedStep returns a step that fails if the named node may still be running resources. The "via" argument

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/admin/setup"
 	"github.com/quorate/quorate/cli/internal/observe"
 	"github.com/quorate/quorate/cli/shell/health"
+	"github.com/quorate/quorate/crmd/machine"
 	"github.com/quorate/quorate/internal/ssh"
 )
 
@@ -134,6 +135,11 @@ func systemctlHandler(verb string) func(context.Context, *shell, []string) error
 		if verb == "status" {
 			return e.runOnEach(ctx, nodes, "systemctl", "status", "--no-pager", "--lines=0", "corosync.service", "pacemaker.service")
 		}
+		if verb == "stop" || verb == "restart" {
+			if err := e.checkStop(ctx, nodes); err != nil {
+				return err
+			}
+		}
 		if err := e.confirmRemote(strings.ToUpper(verb[:1])+verb[1:]+" the cluster", nodes); err != nil {
 			return err
 		}
@@ -143,6 +149,25 @@ func systemctlHandler(verb string) func(context.Context, *shell, []string) error
 		e.sh.info("%s: done on %s", verb, strings.Join(nodes, ", "))
 		return nil
 	})
+}
+
+// checkStopTimeout is how long a stop waits for the CIB. A stop must work even if the daemons hang.
+const checkStopTimeout = 3 * time.Second
+
+// checkStop refuses a stop that is known to reset a node, unless it is forced.
+func (e *hostCommand) checkStop(ctx context.Context, nodes []string) error {
+	if e.sh.force {
+		return nil
+	}
+	loading, cancel := context.WithTimeout(ctx, checkStopTimeout)
+	defer cancel()
+	if c, err := e.sh.loadCluster(loading, true); err == nil {
+		return setup.CheckStop(c, nodes, func() []machine.Report {
+			reports, _ := observe.Members(ctx, e.sh.io)
+			return reports
+		})
+	}
+	return nil
 }
 
 // startupTimeout is how long a node may take to come online after it is started.

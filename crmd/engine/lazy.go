@@ -37,6 +37,14 @@ func (l *Lazy) Health(ctx context.Context) error {
 	return nil
 }
 
+// Creditors returns the absent nodes that rely on this node to reset itself. It returns nil if the engine does not answer.
+func (l *Lazy) Creditors(ctx context.Context) (names []string) {
+	if e := l.e.Load(); e != nil {
+		names, _ = queryLoop(ctx, e, e.core.Creditors)
+	}
+	return names
+}
+
 // As returns a controller that checks access for the given user. If there is no engine yet, As
 // returns a placeholder that always reports that the controller is starting. The placeholder
 // keeps doing so after an engine has been set, because forwarding calls to the engine would

@@ -26,6 +26,8 @@ type Report struct {
 	// MissingAgents lists the agents that the configuration names and the machine lacks, such as ocf:heartbeat:nginx.
 	MissingAgents []string
 	Ring          *Ring // nil if messagingd does not answer
+	// ReliedOnBy lists the absent nodes that rely on this machine to reset itself, by its watchdog or through SBD.
+	ReliedOnBy []string
 
 	AbandonedLockspaces []string // the DLM lockspaces that the kernel has although dlm_controld is not running
 	DLMCannotFence      bool     // dlm_controld is running, and lacks the library through which it requests fencing

@@ -72,7 +72,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	serveCtx, stopServing := context.WithCancel(context.WithoutCancel(ctx))
 	served := make(chan error, 1)
 	settings := envfile.Load(env.Paths, os.Environ(), env.Log)
-	kept := newKeeper(env, cfg, below.executor, settings)
+	kept := newKeeper(env, cfg, lazy, below.executor, settings)
 	go func() { served <- serve(serveCtx, env, lazy, kept, lis) }()
 	defer func() {
 		stopServing()

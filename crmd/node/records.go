@@ -19,19 +19,20 @@ import (
 	lrmdclient "github.com/quorate/quorate/lrmd/client"
 )
 
-func newKeeper(env *daemon.Env, cfg engine.Config, executor *lrmdclient.Client, settings envfile.Environment) *keeper.Keeper {
+func newKeeper(env *daemon.Env, cfg engine.Config, e *engine.Lazy, executor *lrmdclient.Client, settings envfile.Environment) *keeper.Keeper {
 	devices := &lrmdclient.Devices{
 		Client: executor, Clock: env.Clock, Log: env.Log,
 		Own: classes.Fence(classes.Config{Paths: env.Paths, Env: settings.List(), Clock: env.Clock, Log: env.Log}),
 	}
 	return keeper.New(keeper.Config{
-		Bus:      cfg.Bus,
-		Store:    cfg.Store,
-		Paths:    env.Paths,
-		Call:     devices.Call,
-		Clock:    env.Clock,
-		Log:      env.Log,
-		Executor: executor,
+		Bus:        cfg.Bus,
+		Store:      cfg.Store,
+		Paths:      env.Paths,
+		Call:       devices.Call,
+		Clock:      env.Clock,
+		Log:        env.Log,
+		Executor:   executor,
+		ReliedOnBy: e.Creditors,
 	})
 }
 

@@ -57,7 +57,7 @@ func Cluster(ctx context.Context, io *cli.IO) health.Observation {
 	isNode := cibsource.File(io) == "" && !errors.Is(err, fs.ErrNotExist)
 	if isNode {
 		wg.Go(func() { o.Machines, o.Answering = inspectSelf(ctx, io) })
-		wg.Go(func() { others, othersErr = inspectMembers(ctx, io) })
+		wg.Go(func() { others, othersErr = Members(ctx, io) })
 		wg.Go(func() { o.SBD = readSBD(ctx, io) })
 	}
 	wg.Wait()
@@ -67,7 +67,7 @@ func Cluster(ctx context.Context, io *cli.IO) health.Observation {
 	// Keep this process's report about the local node, because root may read more than the controller.
 	for _, m := range others {
 		if self := &o.Machines[0]; m.Node == self.Node {
-			self.MissingAgents = m.MissingAgents
+			self.MissingAgents, self.ReliedOnBy = m.MissingAgents, m.ReliedOnBy
 		} else {
 			o.Machines = append(o.Machines, m)
 		}
@@ -108,7 +108,10 @@ func inspectSelf(ctx context.Context, io *cli.IO) ([]machine.Report, map[string]
 	return []machine.Report{self}, knockOnSilentLinks(ctx, self.Ring)
 }
 
-func inspectMembers(ctx context.Context, io *cli.IO) ([]machine.Report, error) {
+// Members returns the report of each machine whose controller is a member of this node's partition.
+func Members(ctx context.Context, io *cli.IO) ([]machine.Report, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
 	client, err := records.Dial(io.Socket("crmd"))
 	if err != nil {
 		return nil, err

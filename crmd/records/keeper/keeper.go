@@ -50,6 +50,8 @@ type Config struct {
 	Log   *slog.Logger
 	// Executor says which agents are installed. It may be nil.
 	Executor lrmd.Executor
+	// ReliedOnBy provides the field of that name in [machine.Report]. It may be nil.
+	ReliedOnBy func(context.Context) []string
 }
 
 // A Keeper serves the records on one node. It is safe for concurrent use.

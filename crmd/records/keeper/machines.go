@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	// agentsTimeout limits the search for missing agents. It must be shorter than inspectTimeout.
-	agentsTimeout = 3 * time.Second
+	// questionTimeout limits the questions to other daemons and to the controller. It must be shorter than inspectTimeout.
+	questionTimeout = 3 * time.Second
 	// inspectTimeout is how long a request waits for the inspection. It must be shorter than askTimeout.
 	inspectTimeout = 4 * time.Second
 )
@@ -61,7 +61,7 @@ func (r reader) seesAgents(ctx context.Context) bool {
 	if r.who.Privileged() {
 		return true
 	}
-	ctx, cancel := context.WithTimeout(ctx, agentsTimeout)
+	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
 	defer cancel()
 	root, err := r.document(ctx)
 	return err == nil && !records.AccessOf(root, r.who).Blind
@@ -98,12 +98,19 @@ func (k *Keeper) inspect(ctx context.Context) (*machine.Report, error) {
 }
 
 func (k *Keeper) runInspection(ctx context.Context, in *inspection) {
-	var missing []string
+	var missing, reliedOnBy []string
 	var wg sync.WaitGroup
 	wg.Go(func() { missing = k.missingAgents(ctx) })
+	if k.cfg.ReliedOnBy != nil {
+		wg.Go(func() {
+			ctx, cancel := context.WithTimeout(ctx, questionTimeout)
+			defer cancel()
+			reliedOnBy = k.cfg.ReliedOnBy(ctx)
+		})
+	}
 	in.report = machine.Inspect(ctx, k.cfg.Paths.Root, k.cfg.Bus)
 	wg.Wait()
-	in.report.MissingAgents = missing
+	in.report.MissingAgents, in.report.ReliedOnBy = missing, reliedOnBy
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.inspecting = nil
@@ -113,7 +120,7 @@ func (k *Keeper) runInspection(ctx context.Context, in *inspection) {
 // missingAgents returns the configured agents that this node does not have. A probe shows that too, but not if the agent
 // has been removed since. If a daemon does not answer in time, the result is incomplete.
 func (k *Keeper) missingAgents(ctx context.Context) (missing []string) {
-	ctx, cancel := context.WithTimeout(ctx, agentsTimeout)
+	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
 	defer cancel()
 	root, err := k.document(ctx)
 	if err != nil || k.cfg.Executor == nil {

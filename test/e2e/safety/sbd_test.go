@@ -125,9 +125,7 @@ func newSBDCluster(t *testing.T, bin string, size int, disks []string) *sbdClust
 	c.loadConfig(1, fmt.Sprintf("property stonith-timeout=%v\nprimitive sbd stonith:fence_quorate_sbd\n%s\nlocation home svc 100: %s",
 		shortFencingTimeout, service, name(size)))
 	c.awaitService(size)
-	for _, n := range nodes {
-		c.awaitSBDRecord(1, n, "true")
-	}
+	c.awaitTerms(nodes, func(t storedTerms) bool { return t.SBD })
 	c.awaitIdle(1)
 	return c
 }
@@ -160,11 +158,6 @@ func (c *sbdCluster) stopPacemaker(node int) { c.signal(node, pacemakerDaemons, 
 func (c *sbdCluster) boot(node int) {
 	c.startDaemons(node, "messagingd")
 	c.startPacemaker(node)
-}
-
-func (c *sbdCluster) awaitSBDRecord(asked, node int, value string) {
-	c.t.Helper()
-	c.awaitOutput(asked, "crm_attribute -G -q -n self-fence-sbd -N "+name(node), value)
 }
 
 // awaitReset waits until a node resets itself. It then powers the node off and renames its log, so that the next
@@ -234,14 +227,13 @@ func TestUnreadPoisonPillDoesNotCountAsFencingInTwoNodeCluster(t *testing.T) {
 }
 
 // This test checks that a disconnected node frees its SBD slots when its stack is stopped in maintenance mode, even if
-// the cluster used watchdog fencing earlier. Turning watchdog fencing off leaves the node attribute self-fence-watchdog
-// set to "false".
+// the cluster used watchdog fencing earlier.
 func TestSBDSlotsAreFreedAfterWatchdogFencingIsDisabled(t *testing.T) {
 	c := newSBDCluster(t, fakeWatchdogPrograms(t), 3, []string{"a"})
 	c.run(1, "crm_attribute -n stonith-watchdog-timeout -v 10s")
 	c.awaitWatchdogRecords(1, 2, 3)
 	c.run(1, "crm_attribute -n stonith-watchdog-timeout -v 0")
-	c.awaitOutput(1, "crm_attribute -G -q -n self-fence-watchdog -N node1", "false")
+	c.awaitTerms([]int{1, 2, 3}, func(t storedTerms) bool { return t.Watchdog == 0 })
 	c.moveServiceByHandAndIsolateNode1(3)
 	c.stopPacemaker(1)
 	c.endMaintenanceWithoutNode1(3)

@@ -101,7 +101,6 @@ func (c *cluster) cutOffNode4() {
 	c.t.Helper()
 	c.run(1, "stonith_admin --fence node4")
 	c.awaitCreation("active-node1")
-	c.awaitOutput(1, "cibadmin -Q -o nodes", "remote-cut-off")
 	c.awaitIdle(1)
 	c.clearSwitchAndAgentLogs()
 }

@@ -4,6 +4,7 @@
 package safety
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -41,10 +42,31 @@ func (c *cluster) runsOther() error {
 	return err
 }
 
+// storedTerms are what one node has stored about how another node resets itself.
+type storedTerms struct {
+	Watchdog time.Duration
+	SBD      bool
+}
+
+// awaitTerms waits until each of the nodes has stored acceptable terms for all the others.
+func (c *cluster) awaitTerms(nodes []int, accept func(storedTerms) bool) {
+	c.t.Helper()
+	lab.Until(c.t, limit, "the nodes have stored each other's terms", func() error {
+		for _, n := range nodes {
+			var file struct{ Heard map[string]storedTerms }
+			text := c.read(name(n) + "/var/lib/pacemaker/crmd/fencing-terms")
+			err := json.Unmarshal([]byte(text), &file)
+			if err != nil || slices.ContainsFunc(nodes, func(other int) bool { return other != n && !accept(file.Heard[name(other)]) }) {
+				return fmt.Errorf("%s has stored %q", name(n), text)
+			}
+		}
+		return nil
+	})
+}
+
 func (c *cluster) awaitWatchdogRecords(nodes ...int) {
-	for _, n := range nodes {
-		c.awaitOutput(nodes[0], "crm_attribute -G -q -n self-fence-watchdog -N "+name(n), "s")
-	}
+	c.t.Helper()
+	c.awaitTerms(nodes, func(t storedTerms) bool { return t.Watchdog > 0 })
 	c.awaitIdle(nodes[0])
 }
 
@@ -227,10 +249,7 @@ func watchdogClusterOnLastNode(t *testing.T, bin string, size int, properties st
 	c.awaitOnline(nodes...)
 	c.loadConfig(1, "property stonith-watchdog-timeout=10s "+properties+"\n"+service+"\nlocation home svc 100: "+name(size))
 	c.awaitService(size)
-	for _, n := range nodes {
-		c.awaitOutput(1, "crm_attribute -G -q -n self-fence-watchdog -N "+name(n), "s")
-	}
-	c.awaitIdle(1)
+	c.awaitWatchdogRecords(nodes...)
 	return c
 }
 
@@ -298,10 +317,7 @@ func fakeWatchdogCluster(t *testing.T, bin string, totem ...string) *cluster {
 	c.loadConfig(1, "property stonith-watchdog-timeout=10s\n"+service+"\nlocation home svc 100: node1\n"+
 		"primitive app ocf:test:service params mark=app\nlocation second app 100: node2")
 	c.awaitService(1)
-	for n := 1; n <= 3; n++ {
-		c.awaitOutput(1, "crm_attribute -G -q -n self-fence-watchdog -N "+name(n), "s")
-	}
-	c.awaitIdle(1)
+	c.awaitWatchdogRecords(1, 2, 3)
 	return c
 }
 
@@ -451,6 +467,24 @@ func TestActiveFenceDeviceCausesNoWatchdogReset(t *testing.T) {
 	c.run(1, "crm cluster stop -y node3")
 	c.run(1, "crm cluster stop -y node2")
 	c.checkNotReset(1, 12*time.Second)
+}
+
+// Node3 is stopped before maintenance begins, so it still relies on the watchdog of node1. Stopping node1 would leave the
+// service running and reset the node, and is refused until node3 is back.
+func TestStopInMaintenanceIsRefusedIfItWouldResetTheNode(t *testing.T) {
+	c := clusterWithHostTools(t, programsWithHostTools(t), 2)
+	c.run(1, "crm cluster stop -y node3")
+	c.run(1, "crm -w maintenance on")
+	if out, err := c.try(2, "crm cluster stop -y node1"); err == nil || !strings.Contains(out, "rely on its watchdog (node3)") {
+		t.Fatalf("the stop was not refused because of node3: %v\n%s", err, out)
+	}
+	c.startAsUnits(3)
+	c.awaitOnline(1, 2, 3)
+	for n := 1; n <= 3; n++ {
+		c.run(n, "crm cluster stop")
+		c.checkStoppedUnarmed(n)
+	}
+	c.check(c.runsOn(1)())
 }
 
 // Node3 is stopped, and a firewall keeps the new node4 from joining. Only two of four nodes would be members, so "crm
