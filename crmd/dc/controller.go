@@ -88,6 +88,9 @@ func (d *Controller) Proceed() {
 	d.transitions.setHoldTimer()
 }
 
+// ProceedWithFencing is the part of [Controller.Proceed] that a departing DC still does, because clients wait for it.
+func (d *Controller) ProceedWithFencing() { d.fencer.proceed() }
+
 // The names of the DC's timers.
 const (
 	timerRound      = "dc round" // the members have had time to report

@@ -62,7 +62,7 @@ func (s *nodeStates) syncAbsentNodes() {
 		case !s.UsesFencing() || !s.MayRunResources():
 		case !s.Options.Bool("startup-fencing") && !s.Roll.IsAccountedFor(m) && !n.HasVanished && !s.MayRunAsMember(n.UUID()):
 			s.Roll.Declare(m)
-		case s.NodeEntry(n.UUID()) == nil && attrs.NodeID(s.Root, n.Name) == "" && s.removing[n.Name] == "":
+		case s.NodeEntry(n.UUID()) == nil && s.NodeEntry(attrs.NodeID(s.Root, n.Name)) == nil && s.removing[n.Name] == "":
 			// The scheduler ignores a node without an entry, so nobody would fence it.
 			s.Log(step.Warn, "adding a node to the nodes section of the CIB because it may run resources", "node", n.Name)
 			s.writer.write("node "+n.Name, nodeEntry(n.UUID(), n.Name))

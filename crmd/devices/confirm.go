@@ -119,7 +119,7 @@ func (r *Runner) isHarmless(j *job, n *peer.Node) bool {
 		return hasStopped || r.MayHaveRivals() || r.hasOutlasted(j, lease)
 	}
 	// A client needs the machine to be gone, because it may depend on programs that the cluster does not control.
-	return j.hasLeftRing && !(n.Ring && j.Job.Action == "off") || j.Job.IsPlanned() && (hasStopped || j.fencesItself())
+	return j.hasLeftRing && !n.Ring || j.Job.IsPlanned() && (hasStopped || j.fencesItself())
 }
 
 // hasComeBack reports whether the target has a new controller that has given a sign of life since the devices answered. One

@@ -75,7 +75,7 @@ func (l *machine) pin(resource, source string) error {
 	t := l.NextToken()
 	l.answers[t] = func(err error, _ int) {
 		if err != nil && !errors.Is(err, errNotConnected) {
-			l.Roll.Reseal(l.id)
+			l.Roll.Failed(l.id, permit)
 		}
 	}
 	l.Emit(step.Pin{On: l.on, Token: t, Permit: permit, Resource: resource, Source: source})

@@ -30,7 +30,7 @@ const (
 // finished is true if the operation's result has arrived despite the error.
 func (l *machine) onSubmitError(op lrmd.Op, err error, finished bool) {
 	if op.Permit != (hold.Permit{}) && !errors.Is(err, errNotConnected) {
-		l.Roll.Reseal(l.id) // The executor may never admit the permit.
+		l.Roll.Failed(l.id, op.Permit)
 	}
 	switch {
 	case finished:

@@ -77,8 +77,7 @@ func (a *account) apply(u hold.Update) {
 	}
 }
 
-// Reseal makes this member ask an executor for all its holds. Call it when a connection to the executor has been made, and
-// when a request with a permit has failed.
+// Reseal makes this member ask an executor for all its holds. Call it when a connection to the executor has been made.
 func (m *Member) Reseal(machine Machine) {
 	if m.accounts[machine] == nil {
 		m.accounts[machine] = newAccount()
@@ -87,6 +86,13 @@ func (m *Member) Reseal(machine Machine) {
 		m.requestSeal(machine)
 	} else if a.isReported, a.tag = false, ""; m.IsOpen() {
 		m.send(Message{Kind: Attach, Machine: machine})
+	}
+}
+
+// Failed handles the failure of a request with a permit. Only a new seal proves that the executor will not admit the permit later.
+func (m *Member) Failed(machine Machine, p hold.Permit) {
+	if a := m.accounts[machine]; a != nil && a.seal == p.Seal && a.tag == "" {
+		m.Reseal(machine)
 	}
 }
 

@@ -407,8 +407,10 @@ func (r *agentRun) migrateService(source, target *machine) lrmd.ExitCode {
 		return outcome.GenericError
 	}
 	delete(source.services, s.name)
-	r.w.checkDisks(target, s.name)
-	r.w.checkArrival(target, s)
+	if r.began > target.storage.cutOffAt { // Nothing can stop a migration that was under way when its target was cut off.
+ r.w.checkDisks(target, s.name)
+}
+r.w.checkArrival(target, s)
 	s.startedAt = r.w.now
 	s.arriving = target != r.m || r.op.Params["size"] != s.size
 	target.services[s.name] = s
