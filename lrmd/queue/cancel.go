@@ -95,6 +95,8 @@ func (c *Core) Forget(now time.Duration, name string) []Output {
 	names := []string{name}
 	if name == "" {
 		names = c.resourceNames()
+	} else {
+		c.noteCleanup(name)
 	}
 	for _, n := range names {
 		c.forget(now, n)

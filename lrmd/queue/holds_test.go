@@ -45,6 +45,14 @@ func playHolds(t *testing.T, script string) string {
 			_, out = c.Cancel(0, Key{Resource: "fs", Action: arg})
 		case "forget":
 			out = c.Forget(0, "")
+		case "cleanup":
+			out = c.Forget(0, "fs")
+		case "restart":
+			saved := c.Left()
+			if arg == "empty" { // The journal did not fit into its file system.
+				saved = Saved{}
+			}
+			c = restarted(c, saved)
 		case "disown":
 			out = c.Disown(0, "fs")
 		default:
@@ -157,6 +165,27 @@ func TestDevicesAndConnectionsHaveNoHolds(t *testing.T) {
 		runToEnd(t, c, lrmd.Op{Resource: "r", Agent: agent, Action: "monitor"}, 0)
 		if holds := c.Holds("r"); len(holds) > 0 {
 			t.Errorf("%v has the holds %v", agent, holds)
+		}
+	}
+}
+
+// The exit codes 2 and 5 say that the agent could not check the resource, which may therefore still be running.
+func TestOnlyACleanupLetsAnUncheckedProbeEndAHold(t *testing.T) {
+	const running, failedStop = "start, exit 0, ", "start, exit 0, stop, exit 1, "
+	for script, want := range map[string]string{
+		failedStop + "cleanup, monitor, exit 5":                              "",
+		failedStop + "restart, monitor, exit 5":                              "A",
+		failedStop + "forget, monitor, exit 5":                               "A",
+		running + "monitor, exit 2, restart, monitor, exit 2":                "A",
+		running + "stop, cleanup, exit 1, monitor, exit 5":                   "A",
+		running + "restart empty, monitor, exit 5":                           "A",
+		running + "restart empty, monitor, exit 5, monitor, exit 5":          "A",
+		running + "restart empty, monitor, exit 5, cleanup, monitor, exit 5": "",
+		"pin b, pin, monitor, exit 5":                                        "A",
+		"start, exit 5, cleanup, monitor, exit 5":                            "",
+	} {
+		if got := playHolds(t, script); got != want {
+			t.Errorf("%s: got the roles %q, want %q", script, got, want)
 		}
 	}
 }

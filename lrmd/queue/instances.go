@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/hold"
 )
 
 // uncheckedReason is the prefix of the exit reason for a probe that could not check an active resource.
@@ -34,29 +35,30 @@ func (s Saved) instances() lrmd.Instances {
 }
 
 // checkProbe prevents the cluster from starting a second copy of a resource after an inconclusive probe. The
-// scheduler interprets the probe results "not installed" and "invalid parameter" as "stopped". If the resource is
-// known to have been active on this node, checkProbe turns these results into a failure. The scheduler then stops
-// the resource before it starts another copy.
-//
-// The probe's result is left unchanged if an administrator has cleaned up an earlier failed probe or stop of the
-// resource. Without this exception, the failure could never be cleared after the resource's software has been
-// uninstalled.
+// scheduler interprets the probe results "not installed" and "invalid parameter" as "stopped". If the resource needs
+// proof that it has stopped, checkProbe turns these results into a failure. The scheduler then stops the resource
+// before it starts another copy.
 func (c *Core) checkProbe(res lrmd.Result) lrmd.Result {
-	i := c.instances.For(res.Op)
-	if res.Op.Action == "monitor" && isUnchecked(res) && i.Known() && !c.isFailureCleanedUp(res.Op.Resource) {
+	if res.Op.Action == "monitor" && isUnchecked(res) && c.needsProof(res.Op.Resource) {
 		res.ExitReason = uncheckedReason + cmp.Or(res.ExitReason, res.ExitCode.Word())
 		res.ExitCode, res.Status = outcome.GenericError, lrmd.StatusDone
 	}
 	return res
 }
 
-// isFailureCleanedUp reports whether an administrator has run a cleanup after a probe or stop of the resource failed.
-// The method infers a cleanup from the fact that the resource's history has been erased. A new probe is not proof of a
-// cleanup, because the scheduler also sends a probe when a failure expires.
-func (c *Core) isFailureCleanedUp(resource string) bool {
-	probe, hasProbe := c.history[Key{Resource: resource, Action: "monitor"}]
-	wasBelieved := hasProbe && isUnchecked(probe)
-	return c.instances[resource].Failed && (!hasProbe || wasBelieved)
+// needsProof reports whether only a conclusive result may show a resource as stopped. That is the case while the resource
+// has a hold, unless its failure has just been cleaned up. Without that exception, the failure could never be cleared after
+// the resource's software has been uninstalled.
+func (c *Core) needsProof(resource string) bool {
+	return c.holds.Has(hold.Hold{Resource: resource}) && !c.cleanedUp[resource]
+}
+
+// noteCleanup handles a request to delete the history of one resource. A missing history is not evidence of such a request,
+// because a restart of the executor or the controller deletes it too.
+func (c *Core) noteCleanup(resource string) {
+	if i, isRecorded := c.instances[resource]; isRecorded && (i.Failed || !i.Known()) {
+		c.cleanedUp[resource] = true
+	}
 }
 
 // degradedStopReason is the exit reason of a stop whose agent exited with the "degraded" code and gave no reason.
@@ -140,7 +142,7 @@ func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
 		return c.chooseRole(*e.firstRun, res)
 	case needsComparison(e.op, *e.firstRun):
 		return *e.firstRun // Only the new parameters describe the service correctly.
-	case c.isFailureCleanedUp(e.op.Resource) && !res.ShowsActive():
+	case !c.needsProof(e.op.Resource) && !res.ShowsActive():
 		return *e.firstRun
 	}
 	res.Op.Timeout = e.op.Timeout

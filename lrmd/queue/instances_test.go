@@ -42,8 +42,10 @@ func runToEnd(t *testing.T, c *Core, op lrmd.Op, exit lrmd.ExitCode) lrmd.ExitCo
 	return out[len(out)-1].(Report).Result.ExitCode
 }
 
-func restarted(s Saved) *Core {
+// restarted returns the successor of a queue, with the same holds and the given state.
+func restarted(old *Core, s Saved) *Core {
 	c := New(DefaultConfig(1))
+	c.RestoreHolds(old.holds.All())
 	c.Restore(0, time.Time{}, s)
 	return c
 }
@@ -52,7 +54,7 @@ func TestActiveResourceIsTrackedUntilStopped(t *testing.T) {
 	c := New(DefaultConfig(1))
 	runToEnd(t, c, operation("start", "old"), 0)
 	c.Forget(0, "")
-	for name, c := range map[string]*Core{"refresh": c, "crash": restarted(c.Saved()), "restart": restarted(c.Left())} {
+	for name, c := range map[string]*Core{"refresh": c, "crash": restarted(c, c.Saved()), "restart": restarted(c, c.Left())} {
 		runToEnd(t, c, operation("notify", "new"), 0)
 		if s := c.Snapshot(); !slices.Equal(s.Strays, []string{"fs"}) {
 			t.Errorf("%s: the strays are %q", name, s.Strays)
@@ -110,7 +112,8 @@ func TestProbeRetriesWithOldParametersIfResourceSeemsStopped(t *testing.T) {
 			if tc.stopFailed {
 				runToEnd(t, c, operation("stop", "old"), 1)
 			}
-			c = restarted(c.Left())
+			c = restarted(c, c.Left())
+			c.Forget(0, "fs")
 			probe := operation("monitor", "new")
 			probe.Timeout, probe.Params["CRM_meta_op_target_rc"] = time.Minute, "7"
 			submit(t, c, probe)
@@ -200,7 +203,7 @@ func TestProbeCanLeaveTheSavedParametersUnchanged(t *testing.T) {
 	submit(t, c, operation("monitor", "new").KeepingParams())
 	c.Finished(0, c.lastRun, lrmd.Result{})
 	c.Finished(0, c.lastRun, lrmd.Result{})
-	for name, c := range map[string]*Core{"running": c, "crash": restarted(c.Saved()), "restart": restarted(c.Left())} {
+	for name, c := range map[string]*Core{"running": c, "crash": restarted(c, c.Saved()), "restart": restarted(c, c.Left())} {
 		if s := c.Snapshot(); len(s.Instances) != 1 || s.Instances[0].Params["device"] != "old" {
 			t.Errorf("%s: the instances are %+v", name, s.Instances)
 		}

@@ -36,6 +36,7 @@ type Core struct {
 	unpromoted map[string]bool // the instances that this process has started or demoted, and not promoted since
 	blocked    map[string]int  // number of unkillable processes, by resource
 	lingering  map[string]bool // see [Core.SetLingering]
+	cleanedUp  map[string]bool // the resources without a result since [Core.noteCleanup]
 	holds      hold.Ledger
 	gate       hold.Gate
 	out        []Output
@@ -107,7 +108,7 @@ func New(cfg Config) *Core {
 		cfg: cfg, byKey: map[Key]*entry{}, running: map[Run]*entry{},
 		resources: map[string]*resource{}, history: map[Key]lrmd.Result{},
 		blocked: map[string]int{}, instances: lrmd.Instances{}, unpromoted: map[string]bool{},
-		requests: newRequestTracker(maxEnded), lingering: map[string]bool{},
+		requests: newRequestTracker(maxEnded), lingering: map[string]bool{}, cleanedUp: map[string]bool{},
 		once: lane{max: cfg.MaxOnce}, recurring: lane{max: cfg.MaxRecurring}, connecting: lane{max: cfg.MaxOps},
 	}
 }
@@ -337,6 +338,9 @@ func (c *Core) handleResult(now time.Duration, e *entry, res lrmd.Result) {
 		c.arm(e, nextRun(now, e.op.Interval))
 	default:
 		res = resolveDegraded(c.checkProbe(c.chooseResult(e, res)))
+		if res.Op.ShowsState() {
+			delete(c.cleanedUp, res.Op.Resource)
+		}
 		c.refuteHolds(res)
 		c.instances.Observe(res)
 		c.remember(e, res)
