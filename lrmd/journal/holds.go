@@ -124,11 +124,16 @@ func (h *Holds) set(resource string, holds []hold.Hold) error {
 	return err
 }
 
-// ImpliedHolds returns the holds of an executor whose release did not store any. It returns nil for a later release, and
-// after a reboot.
+// ImpliedHolds returns the holds that the other records prove. The store may lack them, because older releases stored none,
+// and because a probe can find a resource whose hold cannot be stored. The result is nil after a reboot.
 func (s State) ImpliedHolds(kernel string) []hold.Hold {
-	if s.Kernel != kernel || s.Version >= holdsVersion {
+	if s.Kernel != kernel {
 		return nil
+	}
+	if s.Version >= holdsVersion {
+		// Each activation has stored its holds. A failed resource may have lost its holds rightly, as with on-fail=ignore.
+		isDoubtful := func(i lrmd.Instance) bool { return i.Failed || !i.Known() }
+		s = State{Saved: queue.Saved{Instances: slices.DeleteFunc(slices.Clone(s.Instances), isDoubtful)}}
 	}
 	var ledger hold.Ledger
 	for _, i := range s.WithoutResults().Instances {

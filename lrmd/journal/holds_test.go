@@ -46,7 +46,7 @@ func TestHoldsAreStoredUntilTheNextBoot(t *testing.T) {
 	}
 }
 
-func TestOlderJournalsImplyHolds(t *testing.T) {
+func TestJournalsImplyHolds(t *testing.T) {
 	agent := lrmd.Agent{Class: "ocf", Type: "T"}
 	s := State{Version: 2, Kernel: "boot", Saved: queue.Saved{
 		Strays: []string{"stray"},
@@ -69,8 +69,8 @@ func TestOlderJournalsImplyHolds(t *testing.T) {
 		t.Errorf("got the holds %v after a reboot", got)
 	}
 	s.Version = Version
-	if got := s.ImpliedHolds("boot"); got != nil {
-		t.Errorf("a current journal implies the holds %v", got)
+	if d := cmp.Diff(want[:2], s.ImpliedHolds("boot")); d != "" {
+		t.Errorf("a current journal: %s", d)
 	}
 }
 

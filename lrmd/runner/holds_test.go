@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/agents"
@@ -44,5 +45,36 @@ func TestHoldsOutlastTheirExecutorAndItsJournal(t *testing.T) {
 	must(err)
 	if want := []hold.Hold{{Resource: "db"}, {Resource: "web"}}; !slices.Equal(ev.Update.Holds, want) {
 		t.Errorf("got the holds %v, want %v", ev.Update.Holds, want)
+	}
+}
+
+// A name that is too long for a symbolic link has the same effect as a file system without free inodes.
+func TestFoundHoldOutlastsItsExecutorIfItCannotBeStored(t *testing.T) {
+	d, name := conformance.NewDouble(), strings.Repeat("r", 5000)
+	d.Answer("monitor", agents.Result{Exit: agents.RunningPromoted})
+	cfg := config(t, d)
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	first := open(t, cfg)
+	results, err := first.Watch(t.Context())
+	must(err)
+	_, err = first.Execute(t.Context(), conformance.Op(name, "monitor", 0))
+	must(err)
+	_, err = results.Next(t.Context())
+	must(err)
+	must(first.Close())
+
+	second := open(t, cfg)
+	w, err := second.WatchHolds(t.Context())
+	must(err)
+	must(second.Seal(t.Context(), ""))
+	ev, err := w.Next(t.Context())
+	must(err)
+	if want := []hold.Hold{{Resource: name}, {Resource: name, Role: hold.Promoted}}; !slices.Equal(ev.Update.Holds, want) {
+		t.Errorf("got %d holds, want the active and the promoted one", len(ev.Update.Holds))
 	}
 }
