@@ -59,7 +59,7 @@ func (l *Node) expectArrival(from messaging.MemberID, m *wire.Invoke) {
 		l.refuseClaim(m, err)
 		return
 	}
-	target.history.ExpectArrival(history.Operation(&m.Action, ""))
+	target.history.ExpectArrival(target.asSeenFromTarget(history.Operation(&m.Action, ""), m.Action.OnNode))
 	order := *m
 	order.To, order.Source, order.DC = m.Source, 0, from
 	pin := hold.Hold{Resource: m.Claim.Hold.Resource, Role: hold.Incoming, Peer: m.Action.OnNode}

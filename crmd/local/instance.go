@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/agents/secret"
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/status"
@@ -55,11 +56,8 @@ func copyIdentity(to, from map[string]string) {
 // other operations are returned unchanged.
 func (l *machine) addressInstance(op lrmd.Op) lrmd.Op {
 	i, known := l.history.Instance(op.Resource)
-	if arrival, ok := l.history.Arrival(op.Resource); ok && !known && (arrival.Agent != op.Agent || l.primitive(op.Resource) == nil) {
-		// The resource was deleted or given another agent during a migration to this node, so use the definition from
-		// the migration. If only the parameters differ, ignore the migration's parameters. They are those of the source
-		// node, and a rule can give this node different values.
-		i, known = arrival, true
+	if arrival, ok := l.history.Arrival(op.Resource); ok && !known {
+		i, known = arrival, true // A migration to this node has the same effect as a start.
 	}
 	switch {
 	case !known:
@@ -86,6 +84,35 @@ func (l *machine) addressInstance(op lrmd.Op) lrmd.Op {
 		}
 	}
 	return addressed
+}
+
+// asSeenFromTarget returns a migration to this machine with the parameters that the resource will have here. A rule can
+// give the source other values.
+func (l *machine) asSeenFromTarget(migrateTo lrmd.Op, source string) lrmd.Op {
+	if len(slices.Collect(document.All(document.Section(l.Root, "resources"), "rule"))) == 0 {
+		return migrateTo
+	}
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})
+	if err != nil {
+		return migrateTo
+	}
+	r := findConfigured(c, migrateTo.Resource)
+	if r == nil {
+		return migrateTo
+	}
+	there, here := c.Params(r, c.FindNode(source)), c.Params(r, c.FindNode(l.name))
+	migrateTo.Params = maps.Clone(migrateTo.Params)
+	for name := range there {
+		if _, isSet := here[name]; !isSet {
+			delete(migrateTo.Params, name)
+		}
+	}
+	for name, value := range here {
+		if other, isSet := there[name]; !isSet || other != value {
+			migrateTo.Params[name] = value
+		}
+	}
+	return migrateTo
 }
 
 // operationParams returns the parameters that are configured on a one-shot operation rather than on its resource.

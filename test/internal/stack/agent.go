@@ -356,7 +356,8 @@ func (r *agentRun) stop(s *service) {
 	}
 	params := r.op.Params
 	isOther := params["name"] != r.spec.name && !r.spec.isContainer || r.op.Agent.Type != s.agent
-	if s.active() && (isOther || params["size"] != s.size && !s.forgotten && !s.arriving) {
+	mayBeUnknown := s.forgotten || s.arriving && !r.w.cfg.isPinned() // A controller loses an arrival's parameters when it restarts.
+	if s.active() && (isOther || params["size"] != s.size && !mayBeUnknown) {
 		r.w.logf(r.m, "agent: the stop of %s has the wrong parameters and stops nothing", s.name)
 		s.leaked, s.waived = true, false
 		r.w.checkLeak(r.m, s)
