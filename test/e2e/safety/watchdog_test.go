@@ -469,11 +469,12 @@ func TestActiveFenceDeviceCausesNoWatchdogReset(t *testing.T) {
 	c.checkNotReset(1, 12*time.Second)
 }
 
-// Node3 is stopped before maintenance begins, so it still relies on the watchdog of node1. Stopping node1 would leave the
+// Node3 loses power, so it cannot learn that node1 gives up its watchdog. Stopping node1 would leave the
 // service running and reset the node, and is refused until node3 is back.
 func TestStopInMaintenanceIsRefusedIfItWouldResetTheNode(t *testing.T) {
 	c := clusterWithHostTools(t, programsWithHostTools(t), 2)
-	c.run(1, "crm cluster stop -y node3")
+	c.powerOff(3)
+	c.awaitOutput(1, "crm_mon -1", "OFFLINE: [ node3 ]")
 	c.run(1, "crm -w maintenance on")
 	if out, err := c.try(2, "crm cluster stop -y node1"); err == nil || !strings.Contains(out, "rely on its watchdog (node3)") {
 		t.Fatalf("the stop was not refused because of node3: %v\n%s", err, out)
