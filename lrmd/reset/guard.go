@@ -52,8 +52,8 @@ type savedState struct {
 	Unchecked []string `json:",omitempty"`
 }
 
-// A refusal records that the watchdog device has rejected a timeout. The record applies only while the controller and
-// the SBD watcher share the device. It contains the controller's requested timeout and the resulting error.
+// A refusal records that the watchdog device has rejected a timeout. The record applies only while the device stays
+// armed with another timeout. It contains the controller's requested timeout and the resulting error.
 type refusal struct {
 	timeout time.Duration
 	err     error
@@ -106,13 +106,17 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 	if isLate && timeout != 0 {
 		return g.name, errSlowDriver
 	}
+	was := g.claims[controllerUser]
 	if g.refusal.err != nil && g.refusal.timeout == timeout {
 		// Do not try the rejected timeout again, because each attempt briefly disarms the device.
-		return g.name, g.refusal.err
+		return g.name, g.keepTimeoutLocked(was.timeout, arrived)
 	}
 	g.refusal = refusal{}
-	was := g.claims[controllerUser]
 	err := g.feedLocked(controllerUser, timeout, arrived)
+	if errors.Is(err, errBadTimeout) && was.timeout > 0 && timeout != was.timeout {
+		g.refusal = refusal{timeout, err}
+		return g.name, g.keepTimeoutLocked(was.timeout, arrived)
+	}
 	if err != nil && timeout != was.timeout {
 		// The controller's attempt to change its timeout has failed. Remove the controller's deadline, so that the SBD
 		// watcher can still use the watchdog. If a feed fails with an unchanged timeout, the controller's deadline must
@@ -127,6 +131,16 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 		err = errors.Join(err, g.saveLocked())
 	}
 	return g.name, err
+}
+
+// keepTimeoutLocked answers a request for a timeout that the device has rejected. It feeds the watchdog with the controller's
+// previous timeout, if there was one, because absent nodes may still rely on the watchdog.
+func (g *Guard) keepTimeoutLocked(previous, now time.Duration) error {
+	rejection := g.refusal.err
+	if previous == 0 {
+		return rejection
+	}
+	return errors.Join(rejection, g.feedLocked(controllerUser, previous, now))
 }
 
 // lockForRequest locks mu to handle a request from the controller. It returns the time from
