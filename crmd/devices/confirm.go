@@ -37,7 +37,7 @@ type confirmation struct {
 	// ring in which it has entered since.
 	stay, returnedIn uint64
 	hasLeftRing      bool
-	// absence is since when the ring absenceRing has had quorum without the target's controller.
+	// absence is since when this node has had quorum without the target's controller, and absenceRing is the ring of that time.
 	absence     peer.Mark
 	absenceRing messaging.RingID
 	// asked is the target's new controller that has been asked for a sign of life, and hasAnswered is set once it has given one.
@@ -67,11 +67,16 @@ func (r *Runner) observeTarget(j *job) {
 	// A machine that was switched off leaves the ring in time. One that leaves later may have survived, and have been cut off.
 	isInTime := j.Phase < fencing.Acted || r.Now.Mono < j.actedAt+r.LossDetectionLimit()
 	j.hasLeftRing = j.hasLeftRing || isInTime && (!n.Ring || n.JoinedRing != j.stay)
-	// The wait begins again in each ring, because the target may have had quorum with one of the members in between.
-	switch isAbsent := r.IsConnected() && r.HasCurrentQuorum() && n.Member == (messaging.MemberID{}); {
-	case !isAbsent:
+	// The wait begins again in a new ring unless a majority has stayed, because the target may have had quorum in between.
+	hasStayed := func(id messaging.NodeID) bool {
+		o := r.Peers.Get(id)
+		return o.Ring && o.JoinedRing <= j.absenceRing.Seq
+	}
+	switch {
+	case !r.IsConnected() || !r.Quorum.Quorate || n.Member != (messaging.MemberID{}):
 		j.absence = peer.Mark{}
-	case !j.absence.Set || j.absenceRing != r.Quorum.Ring:
+	case !r.HasCurrentQuorum():
+	case !j.absence.Set || j.absenceRing != r.Quorum.Ring && !r.ExcludesOthers(hasStayed):
 		j.absence, j.absenceRing = peer.MarkAt(r.Now.Mono), r.Quorum.Ring
 	}
 }
@@ -118,6 +123,9 @@ func (r *Runner) isHarmless(j *job, n *peer.Node) bool {
 		lease := max(guard.LeaseLength(r.Timeouts), r.Terms.Of(strings.ToLower(n.Name)).Lease)
 		return hasStopped || r.MayHaveRivals() || r.hasOutlasted(j, lease)
 	}
+	if wait := r.pillWait(j, n); wait > 0 && !hasStopped && !r.hasOutlasted(j, wait) {
+		return false
+	}
 	// A client needs the machine to be gone, because it may depend on programs that the cluster does not control.
 	return j.hasLeftRing && !n.Ring || j.Job.IsPlanned() && (hasStopped || j.fencesItself())
 }
@@ -145,7 +153,13 @@ func (r *Runner) awaitDeadline(j *job) {
 	if j.Job.IsPlanned() || j.MayCutOff {
 		limit += FencedLimit
 	}
-	if !r.isBefore(j.actedAt + limit) {
+	n := r.Peers.ByName(j.Job.Target)
+	switch wait := r.pillWait(j, n); {
+	case r.isBefore(j.actedAt + limit + wait):
+	case wait > 0 && !n.Ring:
+		r.fail(j, fmt.Errorf("%s has not kept quorum since it sent the poison pill, so %s may be running without its SBD disks; "+
+			"restore quorum, or switch that node off and run stonith_admin --confirm", r.Cfg.Name, n.Name))
+	default:
 		r.fail(j, fmt.Errorf("device %s reported success, but the node is still in the ring; check the device, or switch the machine off by hand",
 			j.decisiveDevice()))
 	}

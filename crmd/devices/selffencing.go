@@ -7,9 +7,11 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/guard"
+	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/view"
 )
 
@@ -18,8 +20,20 @@ import (
 const confirmHint = "start the cluster on that node, or confirm that it is down with stonith_admin --confirm"
 
 // fencesItself reports whether a job relies on its target to reset itself.
-func (j *job) fencesItself() bool {
-	return j.UsesWatchdog || slices.ContainsFunc(j.level, func(d fencing.Device) bool { return fencing.SendsPills(d.Agent) })
+func (j *job) fencesItself() bool { return j.UsesWatchdog || j.sendsPill() }
+
+func (j *job) sendsPill() bool {
+	return slices.ContainsFunc(j.level, func(d fencing.Device) bool { return fencing.SendsPills(d.Agent) })
+}
+
+// pillWait returns how long the target of a delivered poison pill must have been absent from a ring with quorum, or 0. A node
+// without its disks cannot read the pill, and keeps running while it has quorum, unless it expects rivals. It resets itself
+// within msgwait of losing quorum, and the delivery has taken at least msgwait.
+func (r *Runner) pillWait(j *job, n *peer.Node) time.Duration {
+	if n == nil || !j.sendsPill() || r.Terms.Of(strings.ToLower(n.Name)).Rivals {
+		return 0
+	}
+	return j.actedAt - j.beganAt
 }
 
 // checkTerms returns an error if a job relies on a reset that its target has not promised.

@@ -123,7 +123,7 @@ func (g *Guard) Proceed() {
 
 // WhyUnprotected returns why this node must not activate resources, or "". That is the case while it cannot honor its terms.
 func (g *Guard) WhyUnprotected() string {
-	switch owed := g.owed(); {
+	switch owed := g.owed().And(g.presumedTerms()); {
 	case owed.Watchdog > 0 && g.IgnoresQuorum() && !g.Quorum.Quorate:
 		return "the absent nodes rely on the watchdog of " + g.Cfg.Name + ", but watchdog fencing does not work without quorum: " +
 			"if the absent nodes are off and will stay off, set stonith-enabled=false"

@@ -69,12 +69,13 @@ func (g *Guard) tendSBD() bool {
 }
 
 // isSafeFromPills reports whether no job that can succeed is fencing this node. The members announce their jobs before their
-// reports. Another partition can have a job only if it has quorum too or this node's terms allow it, and is then not accounted for.
+// reports. A job in another partition succeeds only if that partition keeps quorum, or if this node's terms allow rivals. Any
+// absent node that has stored the terms may be such a rival, even one that is known to be down, because it may have returned.
 func (g *Guard) isSafeFromPills() bool {
 	isTarget := func(s fencing.Status) bool {
 		return s.Job.Action != "on" && strings.EqualFold(s.Job.Target, g.Cfg.Name)
 	}
-	mayHaveRival := (g.MayHaveRivals() || g.owed().Rivals) && !g.Roll.IsComplete(g.ClusterNodes())
+	mayHaveRival := (g.MayHaveRivals() || g.owed().Rivals) && (!g.Roll.IsComplete(g.ClusterNodes()) || len(g.Creditors()) > 0)
 	return !g.IsFenced && g.Roll.HasAllReports() && !mayHaveRival && !slices.ContainsFunc(g.Fences.Jobs(), isTarget) &&
 		g.Now.Mono < min(g.lease.until, g.lease.from+maxQuorumProofAge)
 }

@@ -8,10 +8,8 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/crmd/internal/terms"
-	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
-	"github.com/quorate/quorate/messaging"
 )
 
 // owed returns the terms that this node has to honor. As an exception, an administrator can run a lone node by disabling
@@ -22,6 +20,36 @@ func (g *Guard) owed() terms.Terms {
 	}
 	// A node that has been removed from the cluster is owed nothing. The list is complete only with a view of the ring.
 	return g.Terms.Owed(func(name string) bool { return !g.HaveQuorum || g.Peers.ByName(name) != nil })
+}
+
+// presumedTerms returns the terms that the other nodes may have stored although this node has no record of them, because it may
+// have replaced a machine of the same name. The configuration says which terms that machine had.
+func (g *Guard) presumedTerms() (t terms.Terms) {
+	if g.Terms.IsComplete() || !g.UsesFencing() {
+		return t
+	}
+	if t.Watchdog = g.wantedTimeout(); t.Watchdog > 0 {
+		t.Lease = LeaseLength(g.Timeouts)
+	}
+	t.SBD = g.sbd.isConfigured
+	t.Rivals = t.SBD && g.MayHaveRivals()
+	return t
+}
+
+// recordPresumedTerms turns the presumed terms into terms that are owed to all other nodes. It first waits until their methods
+// have been tried, because [Guard.wantedTerms] would otherwise announce them.
+func (g *Guard) recordPresumedTerms() {
+	t := g.presumedTerms()
+	if t == (terms.Terms{}) || t.Watchdog > 0 && g.watchdog.armed == 0 && !g.watchdog.hasFailed() || t.SBD && !g.sbd.hasAnswered {
+		return
+	}
+	var others []string
+	for _, n := range g.Peers.All() {
+		if n.ID != g.Cfg.Self && n.Name != "" {
+			others = append(others, strings.ToLower(n.Name))
+		}
+	}
+	g.Terms.Complete(others, t)
 }
 
 // Creditors returns the absent nodes that rely on this node's terms. While there are any, this node cannot leave resources
@@ -71,6 +99,7 @@ func (g *Guard) offerTerms() {
 		g.termsRound = g.Rounds
 		g.Terms.Enter(g.Round, members)
 	}
+	g.recordPresumedTerms()
 	owed := g.owed()
 	if wanted := g.wantedTerms(owed); wanted != owed || owed != (terms.Terms{}) {
 		g.Terms.Offer(wanted)
@@ -114,9 +143,13 @@ func (g *Guard) Depart(exit *step.LeaveGroup) {
 	exit.Detached = g.isDetaching || g.hadUnmanaged && !g.Roll.IsOpen()
 }
 
-// isOutlived reports whether the nodes that are not stopping will keep quorum.
+// isOutlived reports whether the nodes that are not stopping will keep quorum, with the votes of a quorum device if there is one.
 func (g *Guard) isOutlived() bool {
-	stays := func(n *peer.Node) bool { return n.ID != g.Cfg.Self && n.Online() && !n.IsStopping }
-	return g.MayHaveRivals() && slices.ContainsFunc(g.Peers.All(), stays) ||
-		g.ExcludesOthers(func(id messaging.NodeID) bool { return stays(g.Peers.Get(id)) })
+	var votes uint32
+	for _, q := range g.Quorum.Nodes {
+		if n := g.Peers.Get(q.ID); n.ID != g.Cfg.Self && n.Online() && !n.IsStopping && g.Seen.Attr(n.UUID(), "shutdown") == "" {
+			votes += q.Votes
+		}
+	}
+	return votes > 0 && (g.MayHaveRivals() || votes+g.Quorum.DeviceVotes >= g.Quorum.Quorum)
 }

@@ -126,7 +126,7 @@ func (g *Guard) logWithheld(why string) {
 func (g *Guard) Fed(ev step.Fed) {
 	w := &g.watchdog
 	wasArmed := w.armed
-	isRefused := ev.Timeout != 0 && ev.Timeout != w.armed // The executor disarms a device that refuses a timeout.
+	isRefused := ev.Timeout != 0 && ev.Timeout != w.armed // The executor keeps the previous timeout, if there was one.
 	switch {
 	case ev.Err == nil:
 		w.armed, w.note, w.fedAt, w.mayCountDown = ev.Timeout, ev.Name, g.Now.Mono, false

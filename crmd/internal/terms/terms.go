@@ -25,14 +25,16 @@ type Terms struct {
 func (t Terms) And(o Terms) Terms {
 	least := func(a, b time.Duration) time.Duration { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 	return Terms{
-Watchdog: least(t.Watchdog, o.Watchdog), Lease: least(t.Lease, o.Lease), SBD: t.SBD || o.SBD, Rivals: t.Rivals || o.Rivals,
-}
+		Watchdog: least(t.Watchdog, o.Watchdog), Lease: least(t.Lease, o.Lease), SBD: t.SBD || o.SBD, Rivals: t.Rivals || o.Rivals,
+	}
 }
 
 // A File is what a node keeps on disk. Both maps are keyed by the lowercase names of nodes.
 type File struct {
 	Heard map[string]Terms `json:",omitempty"` // the terms of other nodes
 	Told  map[string]Terms `json:",omitempty"` // the strongest of this node's terms that each other node may have stored
+	// IsComplete is set once Told covers the terms that were announced before this file existed; see [Book.Complete].
+	IsComplete bool `json:",omitempty"`
 }
 
 // A Kind is the type of a [Message].
@@ -86,7 +88,7 @@ type Book struct {
 // New returns the book of the named node. The caller must have synced the file, because a former controller may have died
 // in the middle of a write.
 func New(self string, saved File, newID func() string) *Book {
-	b := &Book{self: self, newID: newID, file: File{Heard: map[string]Terms{}, Told: map[string]Terms{}}}
+	b := &Book{self: self, newID: newID, file: File{Heard: map[string]Terms{}, Told: map[string]Terms{}, IsComplete: saved.IsComplete}}
 	maps.Copy(b.file.Heard, saved.Heard)
 	maps.Copy(b.file.Told, saved.Told)
 	return b
@@ -103,6 +105,18 @@ func (b *Book) Owed(isNode func(name string) bool) (owed Terms) {
 		}
 	}
 	return owed
+}
+
+// IsComplete reports whether [Book.Complete] has been called since the file was created.
+func (b *Book) IsComplete() bool { return b.file.IsComplete }
+
+// Complete records that the given nodes may have stored terms before the file was created. A node cannot tell its first start
+// from the loss of its disk, so it owes those terms until each of the nodes has stored an announcement.
+func (b *Book) Complete(nodes []string, t Terms) {
+	for _, name := range nodes {
+		b.set(b.file.Told, name, b.file.Told[name].And(t))
+	}
+	b.file.IsComplete, b.isUnsaved, b.offer.ID = true, true, ""
 }
 
 // Enter names the current round and its other members, which get this node's terms with the next [Book.Offer]. The name
@@ -194,7 +208,7 @@ func (b *Book) Retry() { b.hasFailed = false }
 func (b *Book) Take() Output {
 	out := b.out
 	if b.isUnsaved && !b.isSaving && !b.hasFailed {
-		out.Save = &File{Heard: maps.Clone(b.file.Heard), Told: maps.Clone(b.file.Told)}
+		out.Save = &File{Heard: maps.Clone(b.file.Heard), Told: maps.Clone(b.file.Told), IsComplete: b.file.IsComplete}
 		b.isUnsaved, b.isSaving, b.afterSaving, b.afterSave = false, true, b.afterSave, nil
 	}
 	b.out = Output{}
