@@ -226,8 +226,8 @@ func (c *Core) proceedAsDC() {
 	case !c.node.Leaving():
 		c.dc.Proceed()
 	case !c.node.Left():
-c.dc.ProceedWithFencing()
-c.handingOver = c.handingOver && c.view.Now.Mono < c.daemons.handOverAt
+		c.dc.ProceedWithFencing()
+		c.handingOver = c.handingOver && c.view.Now.Mono < c.daemons.handOverAt
 		c.handOver()
 	}
 }

@@ -91,6 +91,8 @@ func (c *Core) fenceDescribed(ev step.FenceDescribed) {
 	if ev.Err != nil {
 		v.Emit(step.SetTimer{Name: timerDescribe, At: v.Now.Mono + metadataRetryDelay})
 	}
+	v.ForgetConfiguration() // The metadata may show that a device only cuts nodes off from their disks.
+	c.guard.Configured()
 	c.devices.PrepareEvidence()
 	if c.dc != nil {
 		c.dc.FenceDescribed()

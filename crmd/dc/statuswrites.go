@@ -96,6 +96,10 @@ func (w *writer) deleteStatus(uuid, xpath string, then func(error)) {
 	req := cib.Request{Op: cib.OpDelete, XPath: rootWithDC(w.UUID()) + strings.TrimPrefix(xpath, "/cib")}
 	w.writeStatusAt("delete "+xpath, req, func(v cib.Version, err error) {
 		w.whenSeen(v, func() {
+			if err == nil && document.Get(w.Root, "dc-uuid") != w.UUID() { // A deletion that matches nothing reports success.
+				err = &cib.Error{Code: cib.CodeNoSuch, Op: cib.OpDelete, Msg: "the CIB lists another node as the DC"}
+				w.retryLater("delete "+xpath, err)
+			}
 			if w.deleting[uuid]--; then != nil {
 				then(err)
 			}

@@ -197,10 +197,15 @@ func (r *Runner) Confirm(name string) (id string) {
 	if n := r.Peers.ByName(name); n != nil && n.Online() || r.IsRemoteConnected(name) {
 		e.State, e.Why = fencing.StateFailed, "the node is not down: it is a member of the cluster"
 	} else if target != "" {
-		r.Log(step.Warn, "an administrator has confirmed that a node is down", "target", name)
 		j := &job{Job: fencing.Job{ID: e.ID, Target: name}, Phase: fencing.Acted, entry: r.Roll.BeginJob(target), isOver: true}
 		r.jobs = append(r.jobs, j)
-		r.Roll.Succeed(j.entry)
+		if j.entry.IsStale() {
+			e.State, e.Why = fencing.StateFailed, "this partition cannot record that yet: restore quorum, "+
+				"confirm the absent cluster nodes before any remote node, and repeat the command"
+		} else {
+			r.Log(step.Warn, "an administrator has confirmed that a node is down", "target", name)
+			r.Roll.Succeed(j.entry)
+		}
 	}
 	r.Send(&wire.Message{FenceEvent: &e})
 	return e.ID

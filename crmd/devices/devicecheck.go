@@ -75,7 +75,6 @@ func (c *Checker) RecheckDevices(resource string) {
 }
 
 func (c *Checker) startDeviceChecks() {
-
 	c.due = 0
 	if c.requested && len(c.round) == 0 {
 		c.requested, c.next = false, 0
@@ -136,7 +135,6 @@ func (c *Checker) isGuest(name string) bool {
 // operation is in progress, because that operation needs the devices. So does the search for evidence about a silent
 // member.
 func (c *Checker) checkNext() {
-
 	if c.Fences.IsPending("") || c.inquiry.HasSilence() {
 		c.round, c.next = nil, 0
 	}
@@ -149,7 +147,6 @@ func (c *Checker) checkNext() {
 
 // FenceChecked handles the result of a device check.
 func (c *Checker) FenceChecked(err error) {
-
 	done, proof := c.round[0], fencing.Proof{At: c.Now.Wall.Unix()}
 	if why := whyNoSelfFencing(c.Cluster, done.Device, done.Target); why != "" {
 		err = errors.New(why) // The device could not fence that target even if the check succeeded.

@@ -5,11 +5,13 @@ package view
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/internal/roll"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
@@ -102,7 +104,9 @@ func (c *Cluster) Configuration() *status.Cluster {
 
 // ForgetConfiguration drops what was derived from the configuration. Call it when that or a rule's result may have changed.
 func (c *Cluster) ForgetConfiguration() {
-	c.configuration, c.MentionsUnfencing = nil, mentionsUnfencing(document.Child(c.Root, "configuration"))
+	c.configuration = nil
+	c.MentionsUnfencing = mentionsUnfencing(document.Child(c.Root, "configuration")) ||
+		slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool { return d.Unfences })
 }
 
 // UnfencedAttr is the transient attribute with the time of a node's last unfencing. The value "0" asks for a new one.

@@ -93,8 +93,8 @@ func (w *world) findFencingBlock(m *machine, able []*machine) *block {
 		return &block{"no device fences " + m.name, remedy}
 	case (w.cfg.fencing == "watchdog" || w.cfg.hasSBD()) && w.mayLackWatchdog(m, able) && strings.Contains(text, "stonith_admin --confirm"):
 		return &block{m.name + " may not reset itself", remedy}
-case w.cfg.twoNode() && w.cfg.hasStorage() && len(able) == 1 && strings.Contains(text, "stonith_admin --confirm "+m.name):
-return &block{m.name + " is absent and may have the disks", remedy}
+	case w.cfg.twoNode() && w.cfg.hasStorage() && len(able) == 1 && strings.Contains(text, "stonith_admin --confirm "+m.name):
+		return &block{m.name + " is absent and may have the disks", remedy}
 	}
 	return nil
 }
@@ -115,16 +115,12 @@ func (w *world) findUnfencingBlock(m *machine, able []*machine) *block {
 	if !w.cfg.hasStorage() || !m.isHealthy() {
 		return nil
 	}
-	isShown, text := showsFailedFencing(able, m, true)
+	isShown, _ := showsFailedFencing(able, m, true)
 	isBroken := func(d *device) bool { return d.circuit.isStorage() && d.isBroken(w.now) }
-	rival := w.nodes[0]
-	if rival == m {
-		rival = w.nodes[1]
-	}
+
 	switch {
 	case !isShown:
-	case w.cfg.twoNode() && len(able) == 1 && strings.Contains(text, "stonith_admin --confirm "+rival.name):
-		return &block{rival.name + " is absent and may have the disks", func() { w.switchOffAndConfirm(rival) }}
+
 	case slices.ContainsFunc(w.cfg.devices, isBroken) || m.fencingStatus.failedRuns >= maxFencingAttempts:
 		return &block{"no device unfences " + m.name, func() {
 			for _, d := range w.cfg.devices {
