@@ -11,12 +11,6 @@ import (
 // Attr is the attribute of an lrm element that holds the node's list of active resources.
 const Attr = "was_active"
 
-// ArrivalsAttr is an attribute of a node_state element. It lists the resources that were migrating to the node at
-// the moment when the node was fenced from its storage. Storage fencing leaves the node running, so such a
-// migration can still finish without the node's controller noticing. The value is a space-separated list of
-// resource IDs.
-const ArrivalsAttr = "expected_arrivals"
-
 // An Entry describes an active resource. It has enough detail to stop the resource even after the
 // resource has been removed from the configuration.
 type Entry struct {

@@ -74,7 +74,6 @@ func (s *scheduler) applyNodeCriteria() {
 	for _, r := range s.rscs { // in this order, the loops read each score table sequentially
 		r.applyExclusive(withoutFailures...)
 	}
-	s.avoidCutOffNodes()
 	s.holdMovesUntilUnfenced()
 }
 

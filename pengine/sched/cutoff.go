@@ -6,39 +6,12 @@ package sched
 import (
 	"slices"
 
-	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/pengine/status"
 )
 
 // This file handles nodes that have not been unfenced yet. If fencing only cut a node off from its disks, the node
 // can rejoin with its services still running. The node must not be unfenced until those services have stopped, and
 // stopping them might need an administrator's help.
-
-// avoidCutOffNodes handles nodes that lost access to their disks through fencing and have not been unfenced yet. It
-// prevents running resources from moving to such a node. The unfencing might never succeed, so a resource could stop on
-// its old node and never start on the new one. A resource that is already stopped may still be assigned to the node,
-// unless the unfencing is known to be blocked.
-func (s *scheduler) avoidCutOffNodes() {
-	for _, n := range s.nodes {
-		if n.Standby || !s.isCutOff(n) {
-			continue
-		}
-		why := s.cause(CauseHistory, "the node has not been unfenced since it was cut off", nil)
-		blocked := slices.ContainsFunc(n.Running, func(r *status.Resource) bool {
-			return r.Is(status.NeedsUnfencing) && (!r.Is(status.Managed) || r.Is(status.Blocked))
-		})
-		for _, top := range s.rscs {
-			for _, r := range top.primitives() {
-				moves := len(r.ActiveOn) > 0 && !r.activeOn(n)
-				a := r.allowed.get(n)
-				if a != nil && (blocked || moves) && r.Is(status.NeedsUnfencing) && r.Is(status.Managed) {
-					a.set(-infinity, why)
-					s.unfence(nil, n, "required by "+r.ID)
-				}
-			}
-		}
-	}
-}
 
 // holdMovesUntilUnfenced postpones a resource's move until the target node has been unfenced.
 // The move then happens in the next transition. Otherwise, the resource would stop first, and
@@ -75,20 +48,8 @@ func (r *rsc) mayStay() bool {
 	return slices.ContainsFunc(r.ActiveOn, func(n *node) bool { return r.allowed.get(n).isUsable() })
 }
 
-// isCutOff reports whether an online node was cut off from its disks by fencing and has not been
-// unfenced since. It relies on the cut_off attribute, which only Quorate's controller writes.
-func (s *scheduler) isCutOff(n *node) bool {
-	if !s.c.EnableUnfencing || !n.Online || isUnfenced(n) {
-		return false
-	}
-	state := document.ChildWith(document.Section(s.c.Root, "status"), "node_state", "id", string(n.ID))
-	return document.Get(state, "cut_off") == "true"
-}
-
 // mayBeCutOffOn reports whether the resource requires unfencing and node n has not been
-// unfenced, so that the resource may have lost access to its disks. Unlike
-// [scheduler.isCutOff], it does not need a record that the node was fenced. That record is
-// lost when the whole cluster restarts.
+// unfenced, so that the resource may have lost access to its disks.
 func (r *rsc) mayBeCutOffOn(n *node) bool {
 	return r.Is(status.NeedsUnfencing) && r.s.c.EnableUnfencing && r.s.c.IsRunByQuorate() && !n.IsGuest() && !isUnfenced(n)
 }

@@ -146,10 +146,8 @@ func (p primitive) createActions() {
 	}
 	r.unmark(stopUnexpected)
 	if multiple {
-		// Do not migrate a resource that is active on several nodes. A migration needs a certificate, which is the DC's
-		// evidence that no other copy of the resource is running. The DC cannot issue a certificate for a resource that
-		// is active on several nodes. Every transition would plan the migration, and the migration would be refused
-		// every time.
+		// Do not migrate a resource that is active on several nodes. The roll call would refuse the migration,
+		// and every transition would plan it again.
 		migrate = migrate && !r.s.c.IsRunByQuorate()
 		needStop = needStop || r.MultipleActive == status.MultipleRestart || r.MultipleActive == status.MultipleUnexpected
 		if r.MultipleActive == status.MultipleUnexpected && r.mayKeepExpectedCopy() {

@@ -72,7 +72,6 @@ type Cluster struct {
 	restarts                map[*etree.Element]bool // expired history entries, whose parameters count as changed
 	named                   map[string][]*Resource  // resources by ID and by history ID, in search order
 	nodeNamed               map[string]*Node        // omits the nodes whose names differ only in case
-	unprobedMigrations      map[string]bool         // the words of every node's [UnprobedMigrationsAttr]
 	defaults                Places                  // see [Cluster.defaultPlaces]
 }
 

@@ -5,7 +5,6 @@ package status
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/beevik/etree"
 
@@ -31,17 +30,6 @@ func (c *Cluster) unpackActiveList(n *Node, state *etree.Element) {
 			}
 		case e.Type != "": // a resource cannot be stopped if its agent is unknown
 			n.removedUnprobed = append(n.removedUnprobed, e)
-		}
-	}
-}
-
-// unpackArrivals handles the resources that were migrating to node n when n was cut off from its storage; see
-// [activelist.ArrivalsAttr]. Those migrations might have finished, so the function marks the resources as unprobed
-// on n. The scheduler then probes them before it unfences n. Call this function only for an online node.
-func (c *Cluster) unpackArrivals(n *Node, state *etree.Element) {
-	for id := range strings.FieldsSeq(document.Get(state, activelist.ArrivalsAttr)) {
-		if !c.hasResult(n, id) && c.isProbedOn(id, n) && !slices.Contains(n.Unprobed, id) {
-			n.Unprobed = append(n.Unprobed, id)
 		}
 	}
 }

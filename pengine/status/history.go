@@ -46,7 +46,7 @@ func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 		return nil
 	}
 	ops := historyEntries(e)
-	if len(ops) == 0 && !c.Options.ShutdownLock || c.isOutdated(e, n) {
+	if len(ops) == 0 && !c.Options.ShutdownLock || n.isOutdated(e) {
 		return nil
 	}
 	r := c.resourceOfHistory(n, id)

@@ -15,24 +15,19 @@ import (
 // This file handles the target node of an unfinished migration. The resource may be active on
 // the target even though the target's history does not show the resource as active.
 
-// MigrationsTo returns the IDs of the resources that might have migrated live to a target node, or that might
+// migrationsTo returns the IDs of the resources that might have migrated live to a target node, or that might
 // still arrive there. The arguments are the status section and the target's node_state element.
 //
 // The function reads the histories of the other nodes, because the target has no record of a migration until
 // migrate_from begins. The result is empty if the target has no history at all, as is the case after it has been
 // fenced.
-func MigrationsTo(section, target *etree.Element) []string {
+func migrationsTo(section, target *etree.Element) []string {
 	if document.Child(target, "lrm") == nil {
 		return nil
 	}
 	var ids []string
 	name := document.Get(target, "uname")
 	for source := range document.Children(section, "node_state") {
-		for pair := range strings.FieldsSeq(document.Get(source, UnprobedMigrationsAttr)) {
-			if id, ok := strings.CutSuffix(pair, "="+name); ok {
-				ids = append(ids, id)
-			}
-		}
 		for history := range document.Children(document.At(source, "lrm", "lrm_resources"), "lrm_resource") {
 			to := document.ChildWith(history, "lrm_rsc_op", "operation", "migrate_to")
 			if to != nil && strings.EqualFold(document.Get(to, "migrate_target"), name) && isUnsettled(history, to, target) {
@@ -43,9 +38,9 @@ func MigrationsTo(section, target *etree.Element) []string {
 	return ids
 }
 
-// MayHaveMigratedTo reports whether r is among the resources that [MigrationsTo] returns for a node.
+// MayHaveMigratedTo reports whether r is among the resources that [migrationsTo] returns for a node.
 func (c *Cluster) MayHaveMigratedTo(r *Resource, n *Node) bool {
-	return slices.Contains(MigrationsTo(c.statusXML, c.states[n.Name]), r.ID)
+	return slices.Contains(migrationsTo(c.statusXML, c.states[n.Name]), r.ID)
 }
 
 // isUnsettled reports whether a migration might be unfinished. That is the case if the migrate_to is still the
@@ -83,7 +78,7 @@ func (c *Cluster) unpackUnseenArrivals(n *Node, state *etree.Element) {
 	if n.Online || !n.RemoteTracked || n.RemoteAbsent || n.RemoteFenced {
 		return
 	}
-	for _, id := range MigrationsTo(c.statusXML, state) {
+	for _, id := range migrationsTo(c.statusXML, state) {
 		if !c.isProbedOn(id, n) || showsActive(c.History(n.Name, id)) {
 			continue
 		}
@@ -185,26 +180,9 @@ func (c *Cluster) secureAbsentTarget(r *Resource, target *Node) {
 	}
 }
 
-// secureUnprobedTargets calls [Cluster.secureAbsentTarget] for the target node of each
-// interrupted migration that is listed in [UnprobedMigrationsAttr]. That attribute is the only
-// record of these migrations, because they no longer appear in the source node's history.
-//
-// The function also marks the resources in the heldMigrations field as active, so it must be
-// called after all histories have been read.
-func (c *Cluster) secureUnprobedTargets() {
-	for state := range document.Children(c.statusXML, "node_state") {
-		for pair := range strings.FieldsSeq(document.Get(state, UnprobedMigrationsAttr)) {
-			id, name, _ := strings.Cut(pair, "=")
-			r, target := c.FindResource(StripInstance(id), MatchBasename), c.FindNode(name)
-			if r != nil && c.isAbsentTarget(target) && target.Maintenance {
-				// For a clone, find the instance that has migrated. Only that instance counts as active on the target.
-				r = c.resourceOfHistory(target, id)
-			}
-			if r != nil {
-				c.secureAbsentTarget(r, target)
-			}
-		}
-	}
+// activateHeldMigrations marks the resources in the heldMigrations field as active. It must be called after all histories
+// have been read.
+func (c *Cluster) activateHeldMigrations() {
 	for _, r := range c.heldMigrations {
 		if r.Role < RoleStarted {
 			r.setActive()

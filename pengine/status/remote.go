@@ -178,32 +178,13 @@ func (c *Cluster) IsUnknownInMaintenance(n *Node) bool {
 // It also works for a node whose history was not unpacked.
 func (c *Cluster) IsRecordedStopped(r *Resource, n *Node) bool {
 	history := c.History(n.Name, r.PrintableID())
-	return showsStopped(history) && !c.isOutdated(history, n)
+	return showsStopped(history) && !n.isOutdated(history)
 }
-
-// UnprobedMigrationsAttr is an attribute of node_state. It lists interrupted migrations away from the node. A migration
-// is listed only if the resource has not yet been probed on the target node. The value is a space-separated list of
-// RESOURCE=TARGET pairs.
-const UnprobedMigrationsAttr = "unprobed_migrations"
 
 // isOutdated reports whether a remote node's history of a resource is outdated. An outdated history shows the resource
-// as stopped, but an interrupted migration might since have moved the resource to that node. The DC normally deletes
-// such an outdated history, but cannot do so while the node is disconnected.
-func (c *Cluster) isOutdated(history *etree.Element, n *Node) bool {
-	if !n.RemoteInUse {
-		return false
-	}
-	if slices.Contains(n.unseenArrivals, document.ID(history)) {
-		return true
-	}
-	return len(c.unprobedMigrations) > 0 && c.unprobedMigrations[document.ID(history)+"="+n.Name] && showsStopped(history)
-}
-
-// unpackUnprobedMigrations notes the migrations that a node_state lists in [UnprobedMigrationsAttr].
-func (c *Cluster) unpackUnprobedMigrations(state *etree.Element) {
-	for migration := range strings.FieldsSeq(document.Get(state, UnprobedMigrationsAttr)) {
-		c.unprobedMigrations[migration] = true
-	}
+// as stopped, but an interrupted migration might since have moved the resource to that node.
+func (n *Node) isOutdated(history *etree.Element) bool {
+	return n.RemoteInUse && slices.Contains(n.unseenArrivals, document.ID(history))
 }
 
 func showsStopped(history *etree.Element) bool {

@@ -17,7 +17,6 @@ import (
 // remote or guest node is unpacked only after the state of its connection is known.
 func (c *Cluster) unpackStatus() {
 	c.Tickets = map[string]*Ticket{}
-	c.unprobedMigrations = map[string]bool{}
 	for e := range document.Children(c.statusXML, "") {
 		switch e.Tag {
 		case "tickets":
@@ -25,7 +24,6 @@ func (c *Cluster) unpackStatus() {
 				c.unpackTicket(t)
 			}
 		case "node_state":
-			c.unpackUnprobedMigrations(e)
 			c.unpackNodeState(e)
 		}
 	}
@@ -69,7 +67,7 @@ func (c *Cluster) unpackStatus() {
 	c.stopOnMigrationTargets()
 	c.recoverFailedMigrations()
 	c.assignSourceStops()
-	c.secureUnprobedTargets()
+	c.activateHeldMigrations()
 }
 
 // isUnknownButUnused reports whether a remote node is exempt from startup fencing because it
@@ -150,9 +148,6 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 				c.unpackActiveList(n, e)
 			}
 		}
-		if connected {
-			c.unpackArrivals(n, e)
-		}
 		isInUse := !n.RemoteFenced && (connected || len(n.Unprobed) > 0)
 		n.RemoteInUse = n.RemoteTracked && isInUse
 		n.isKnownIdle = document.Get(e, "absent") != "" && !isInUse
@@ -166,9 +161,6 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 	n.Unclean = false
 	n.Seen = true
 	c.determineOnline(e, n)
-	if n.Online {
-		c.unpackArrivals(n, e)
-	}
 	if !c.Quorate && n.Online && c.Options.NoQuorum == NoQuorumFence && document.Get(e, JoinedWithoutQuorumAttr) != "true" {
 		if n.Shutdown && c.IsRunByQuorate() {
 			c.departing = append(c.departing, n)
