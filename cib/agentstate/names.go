@@ -31,7 +31,7 @@ var (
 )
 
 // isRemoteMark reports whether an attribute is the DC's record that a remote node may still run resources.
-func isRemoteMark(name string) bool { return name == "remote-in-use" || name == "remote-cut-off" }
+func isRemoteMark(name string) bool { return name == "remote-in-use" }
 
 func isCommon(name string) bool {
 	return isRemoteMark(name) || slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) }) ||

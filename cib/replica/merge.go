@@ -111,14 +111,13 @@ func (c *Core) adoptRecord(ch choice) {
 }
 
 // reconcileStatus updates the status section that the synchronization chose. It adds the ticket revocations and node
-// attributes that the other members know of, and removes outdated node_state entries. One member has supplied the
-// configuration for the merge. The method reports whether the merged document differs from that member's document.
+// attributes that the other members know of. One member has supplied the configuration for the merge.
+// The method reports whether the merged document differs from that member's document.
 func (c *Core) reconcileStatus(root *etree.Element, ch choice) bool {
 	source := c.sync.states[ch.status]
 	revoked := c.revokeEndedGrants(root, source)
-	dropped := c.dropOutdatedStates(root, source)
 	restored := c.restoreAttrs(root, source)
-	return revoked || dropped || restored || source.Resumed || source.Digest != c.sync.states[ch.config].Digest
+	return revoked || restored || source.Resumed || source.Digest != c.sync.states[ch.config].Digest
 }
 
 // setMergedVersion sets the version of a merged document, so that two different documents never have the same version.

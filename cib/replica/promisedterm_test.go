@@ -3,21 +3,19 @@
 
 package replica
 
-import (
-	"testing"
+import "testing"
 
-	"github.com/quorate/quorate/cib"
-)
-
-// newMajorityBesideIsolatedNode returns a cluster of three nodes in which node 1 is isolated and shows node 3 as down.
+// newMajorityBesideIsolatedNode returns a cluster of three nodes in which node 1 is isolated while node 3 is down.
 // Node 3 has since returned and formed a majority with node 2. If node 3's disk fails, that majority can only promise
 // a term, and never establishes it.
-func newMajorityBesideIsolatedNode(t *testing.T, diskFails bool) *simCluster {
+func newMajorityBesideIsolatedNode(t *testing.T, diskFails, hasTicket bool) *simCluster {
 	w := newRunningCluster(t, 3)
 	w.quiet = true
 	first, third := w.nodes[0], w.nodes[2]
 	w.crash(third)
-	w.request(first, cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: []byte(`<node_state id="3" expected="down"/>`)})
+	if hasTicket {
+		w.setTicket(first, true)
+	}
 	w.drain()
 	w.cutOff(first)
 	third.diskFails = diskFails
@@ -40,17 +38,17 @@ func (w *simCluster) drainWithFailingDisk(n *node) {
 }
 
 // Node 2 reboots and joins node 1, so the merge has to choose node 1's status section. Node 2's disk shows that a
-// majority has run without node 1. The entry that shows node 3 as down must therefore be removed.
-func TestMergeRemovesOfflineEntriesAfterATermThatWasOnlyPromised(t *testing.T) {
+// majority has run without node 1. Node 1's ticket must therefore not stay granted.
+func TestMergeDropsTicketAfterATermThatWasOnlyPromised(t *testing.T) {
 	withControl(t, "the disk of node 3 fails", func(t *testing.T, diskFails bool) {
-		w := newMajorityBesideIsolatedNode(t, diskFails)
+		w := newMajorityBesideIsolatedNode(t, diskFails, true)
 		first, second, third := w.nodes[0], w.nodes[1], w.nodes[2]
 		w.crash(second)
 		w.part[second.id] = w.part[first.id]
 		w.start(second)
 		w.drain(third)
-		if nodeState(first.core.Root(), third.id) != nil {
-			t.Error("node 3 is still shown as down, although it has been part of a majority since")
+		if isGranted(first.core) {
+			t.Error("the ticket is still granted, although another majority may have begun to revoke it")
 		}
 	})
 }
@@ -59,7 +57,7 @@ func TestMergeRemovesOfflineEntriesAfterATermThatWasOnlyPromised(t *testing.T) {
 // node 3 and joins node 1. Node 2 has the most recent status section, so the ticket must stay granted.
 func TestMergePrefersStatusSectionFromATermThatWasOnlyPromised(t *testing.T) {
 	withControl(t, "the disk of node 3 fails", func(t *testing.T, diskFails bool) {
-		w := newMajorityBesideIsolatedNode(t, diskFails)
+		w := newMajorityBesideIsolatedNode(t, diskFails, false)
 		first, second, third := w.nodes[0], w.nodes[1], w.nodes[2]
 		second.asked[second.next+1] = "grant"
 		w.setTicket(second, true)
@@ -79,14 +77,14 @@ func TestMergePrefersStatusSectionFromATermThatWasOnlyPromised(t *testing.T) {
 
 // The same must hold for a minor term. Four nodes use a tie breaker. Nodes 3 and 4 see node 2 go down, and are cut off.
 // Node 2 returns and gives node 1 quorum. Node 1 then reboots and joins nodes 3 and 4.
-func TestMergeRemovesOfflineEntriesAfterAMinorTermThatWasOnlyPromised(t *testing.T) {
+func TestMergeDropsTicketAfterAMinorTermThatWasOnlyPromised(t *testing.T) {
 	withControl(t, "the disk of node 2 fails", func(t *testing.T, diskFails bool) {
 		w := newRunningCluster(t, 4)
 		w.quiet = true
 		first, second := w.nodes[0], w.nodes[1]
 		w.tieBreaker = func(part int) bool { return first.inRing && w.part[first.id] == part && len(w.peers(part)) == 2 }
 		w.crash(second)
-		w.request(first, cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: []byte(`<node_state id="2" expected="down"/>`)})
+		w.setTicket(first, true)
 		w.drain()
 		w.cutOff(w.nodes[2:]...)
 		second.diskFails = diskFails
@@ -99,8 +97,8 @@ func TestMergeRemovesOfflineEntriesAfterAMinorTermThatWasOnlyPromised(t *testing
 		w.part[first.id] = 1
 		w.start(first)
 		w.drain(second)
-		if nodeState(first.core.Root(), second.id) != nil {
-			t.Error("node 2 is still shown as down, although it has had quorum since")
+		if isGranted(first.core) {
+			t.Error("the ticket is still granted, although another partition has had quorum since")
 		}
 	})
 }

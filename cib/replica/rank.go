@@ -460,7 +460,7 @@ func compareBool(a, b bool) int {
 }
 
 // automaticPairs are the cluster properties and node attributes that the controllers write even
-// into an empty document.
+// into an empty document. Releases up to ad9bb27 wrote the self-fence attributes, so stored documents can have them.
 var automaticPairs = []string{
 	"have-watchdog", "dc-version", "cluster-infrastructure", "cluster-name",
 	"self-fence-watchdog", "self-fence-sbd", "self-fence-watchdog-promise", "self-fence-sbd-promise",

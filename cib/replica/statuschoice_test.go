@@ -36,7 +36,7 @@ func TestStatusSectionOfRebootedNodesLosesMerge(t *testing.T) {
 				w.start(n)
 			}
 			for i := range tc.updates {
-				data := fmt.Appendf(nil, `<node_state id="2" dc-stamp="%d"/>`, i)
+				data := fmt.Appendf(nil, `<node_state id="2" note="%d"/>`, i)
 				w.request(rebooted[0], cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: data})
 			}
 			w.drain()

@@ -47,12 +47,12 @@ func TestRestoreKeepsTheClustersMembership(t *testing.T) {
 		"converted node": {
 			saved: `<node id="node2" uname="node2" type="remote"/>`, current: `<node id="2" uname="node2"/>`, want: `id="2"`, unwanted: "remote",
 		},
-		"remote node cut off since": {
-			saved: withAttribute("far", "far", "remote", "site"), current: withAttribute("far", "far", "remote", "remote-cut-off"),
-			want: "nfarsite nfarremote-cut-off",
+		"remote node used since": {
+			saved: withAttribute("far", "far", "remote", "site"), current: withAttribute("far", "far", "remote", "remote-in-use"),
+			want: "nfarsite nfarremote-in-use",
 		},
-		"remote node unfenced since": {
-			saved: withAttribute("far", "far", "remote", "remote-cut-off"), current: withAttribute("far", "far", "remote", "site"),
+		"remote node emptied since": {
+			saved: withAttribute("far", "far", "remote", "remote-in-use"), current: withAttribute("far", "far", "remote", "site"),
 			unwanted: "nfar",
 		},
 	} {
