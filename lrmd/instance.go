@@ -23,7 +23,7 @@ type Instance struct {
 	// Failed is set if a probe or a stop has failed since the resource was last started or found running. If the
 	// resource has never been started or found running, the field is set if any probe or stop has failed.
 	Failed bool
-	// Disowned is set if the cluster has stopped tracking the resource but has left it running (see [Disowner]). The
+	// Disowned is set if the cluster has stopped tracking the resource but has left it running (see [Instances.Disown]). The
 	// resource then no longer counts as active. Its parameters are still kept, because a stop or demotion that the
 	// cluster requested earlier might need them.
 	Disowned bool
@@ -87,7 +87,7 @@ func (m Instances) Disown(resource string) {
 
 // For returns the [Instance] that is recorded for the resource of op, or a zero Instance if none is recorded. It also
 // returns a zero Instance if op is a monitor and the cluster has stopped tracking the recorded resource (see
-// [Disowner]). Such a monitor belongs to a new resource that merely reuses the name.
+// [Instances.Disown]). Such a monitor belongs to a new resource that merely reuses the name.
 func (m Instances) For(op Op) Instance {
 	if i := m[op.Resource]; !i.Disowned || op.Action != "monitor" {
 		return i
@@ -218,7 +218,7 @@ func (m Instances) List() []Instance {
 
 // Strays returns the sorted names of the resources in m whose current state is unknown. A resource's state is
 // unknown if none of the given results shows whether the resource is running. Resources that the cluster has
-// stopped tracking (see [Disowner]) are omitted.
+// stopped tracking (see [Instances.Disown]) are omitted.
 func (m Instances) Strays(results []Result) []string {
 	strays := maps.Clone(m)
 	maps.DeleteFunc(strays, func(_ string, i Instance) bool { return i.Disowned })

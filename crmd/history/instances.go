@@ -46,19 +46,6 @@ func (n *Node) Arrival(id string) (lrmd.Instance, bool) {
 	return i, i.Known()
 }
 
-// ExpectsArrival reports whether a migration of the resource to this node was ordered, and the resource has not
-// been seen active on this node afterward.
-func (n *Node) ExpectsArrival(id string) bool {
-	_, ok := n.arriving[id]
-	return ok
-}
-
-// WasArrivalStopped reports whether a migration of the resource to this node was ordered, and the resource was
-// then stopped on this node before it was ever seen active here.
-func (n *Node) WasArrivalStopped(id string) bool {
-	return n.ExpectsArrival(id) && !n.arriving[id].Known()
-}
-
 // ActiveList lists the resources that may be active on this node. The result has the format of [activelist.Attr]. The
 // arguments name resources to leave out. An entry has no agent if the resource is only suspected to be active, for
 // example because a journal of release 70c3bf3 lists only its name.
@@ -86,13 +73,6 @@ func (n *Node) ActiveList(except ...string) string {
 		list = append(list, e)
 	}
 	return activelist.Format(list)
-}
-
-// Suspect records that a resource may be active. It does nothing if this node has operation history for the resource.
-func (n *Node) Suspect(id string) {
-	if n.resources[id] == nil {
-		n.instances.Suspect(id)
-	}
 }
 
 // InheritRole makes a resource count as promoted if a node_state element shows that the resource might be promoted. Use

@@ -209,7 +209,7 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	n.copyInstance(r)
 	if res.Status != lrmd.StatusPending && res.ShowsActive() {
 		delete(n.arriving, op.Resource)
-	} else if n.ExpectsArrival(op.Resource) && op.Action == "stop" && res.Status == lrmd.StatusDone && res.ExitCode == outcome.OK {
+	} else if _, ok := n.arriving[op.Resource]; ok && op.Action == "stop" && res.Status == lrmd.StatusDone && res.ExitCode == outcome.OK {
 		n.arriving[op.Resource] = lrmd.Instance{Resource: op.Resource}
 	}
 	for _, e := range records {

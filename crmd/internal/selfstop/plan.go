@@ -37,9 +37,6 @@ type Resource struct {
 type Node struct {
 	UUID, Name string
 	Active     []Resource
-	// Managed says which resources are managed, and overrides the settings in the CIB. Set it if the CIB might be
-	// outdated. It may be nil.
-	Managed map[string]bool
 	// StopsFrozen is set if the resources have to stop even if the loss of a ticket has frozen them.
 	StopsFrozen bool
 }
@@ -141,7 +138,6 @@ func buildInput(cib *etree.Element, host Node, guests []Node) *etree.Element {
 		status.RemoveChild(old)
 	}
 	overrideOption(child(state, "transient_attributes"), "instance_attributes", "standby", "on")
-	overrideManagement(conf, node, child(state, "transient_attributes"), host.Managed)
 	state.AddChild(host.buildHistory())
 	status.AddChild(state)
 	for _, guest := range guests {

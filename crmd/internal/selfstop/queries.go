@@ -10,7 +10,6 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/internal/activelist"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -32,46 +31,6 @@ func UnmanagedOrphans(cib *etree.Element, host Node, now time.Time) []string {
 		}
 	}
 	return ids
-}
-
-// controlID is the ID of a dummy resource that [NeverProbed] adds to the configuration as a control case. The resource
-// has no constraints. If the scheduler plans no probe for it, the scheduler cannot probe any resource on the node.
-const controlID = "self-stop-control"
-
-// NeverProbed returns the subset of ids that the scheduler would not probe on a node, even if the node had no operation
-// history. If the argument "remote" is empty, the query is about the cluster node "host". Otherwise the query is about
-// the named remote node, whose connection resource must be running on "host".
-//
-// The result is nil if the scheduler fails, or if it cannot probe anything on the node.
-func NeverProbed(cib *etree.Element, host Node, remote string, ids []string, now time.Time) []string {
-	if len(ids) == 0 {
-		return nil
-	}
-	var guests []Node
-	uuid := host.UUID
-	if remote != "" {
-		guests, uuid = []Node{{UUID: remote, Name: remote}}, remote
-	}
-	input := buildInput(cib, host, guests)
-	// List the dummy resource named by controlID as possibly active, so that the scheduler probes it even if
-	// probes are turned off.
-	document.Add(child(child(input, "configuration"), "resources"), "primitive",
-		"id", controlID, "class", "ocf", "provider", "pacemaker", "type", "Dummy")
-	state := document.ChildWith(child(input, "status"), "node_state", "id", uuid)
-	document.Set(child(state, "lrm"), activelist.Attr, activelist.Format([]activelist.Entry{{ID: controlID}}))
-	g, err := schedule(input, host, now)
-	if err != nil {
-		return nil
-	}
-	probed := map[string]bool{}
-	for _, s := range g.Synapses {
-		for _, a := range s.Actions {
-			if a.Operation == "monitor" && a.Primitive != nil && a.OnNodeUUID == uuid {
-				probed[status.StripInstance(a.Primitive.ID)] = true
-			}
-		}
-	}
-	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !probed[controlID] || probed[status.StripInstance(id)] })
 }
 
 // Prerequisites returns the operation keys of the actions that the node must finish before it can demote or stop
