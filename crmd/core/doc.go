@@ -16,9 +16,13 @@
 // The state machine first expects three events, in any order: a quorum view, a snapshot of the executor's state
 // and a snapshot of the CIB. It then joins the process group of the controllers, and a DC election follows.
 //
-// This package keeps the view of the cluster up to date, holds elections, and dispatches all other events to three
-// packages. Package crmd/local does the work that every node has to do. Package crmd/dc does the work of the DC,
-// and is in use only while this node is the DC. Package crmd/calls tracks the API calls that wait for other nodes.
-// Of these four packages, only core checks whether the node is the DC. Packages local and dc communicate through
-// group messages, even when this node is the DC.
+// This package keeps the view of the cluster up to date, holds elections, and conducts the rounds of the roll call. It
+// dispatches all other events:
+//   - crmd/local does the work that every node has to do.
+//   - crmd/guard keeps the node's lease, watchdog and SBD watcher, and the terms under which it can be fenced.
+//   - crmd/devices runs fencing jobs, and checks the node's access to its disks.
+//   - crmd/dc does the work of the DC, and is in use only while this node is the DC.
+//   - crmd/calls tracks the API calls that wait for other nodes.
+//
+// Packages local and dc communicate through group messages, even when this node is the DC.
 package core

@@ -9,14 +9,14 @@ import "errors"
 type Cause string
 
 // These constants are the known causes of a device failure. If a failure has no known cause, the node that ran the
-// device might be at fault. The coordinator therefore tries the same device on another node, but only after the
+// device might be at fault. The DC therefore tries the same device on another node, but only after the
 // remaining levels have failed too.
 const (
-	// TimedOut means that the device did not answer in time. The coordinator tries the next
+	// TimedOut means that the device did not answer in time. The DC tries the next
 	// fencing level before it retries the device on another node.
 	TimedOut Cause = "timeout"
 	// NotItsTarget means that the device cannot fence the target from this node. The
-	// coordinator tries the next fencing level before it retries the device on another node.
+	// DC tries the next fencing level before it retries the device on another node.
 	NotItsTarget Cause = "not its target"
 	// OnTargetOnly means that only the target can run the action, for example to register its key with a disk.
 	OnTargetOnly Cause = "on target only"
