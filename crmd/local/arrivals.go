@@ -41,6 +41,9 @@ type arrivals struct {
 	// lastSeen holds when each pin was last known to be needed.
 	lastSeen map[placedResource]time.Duration
 	isDue    bool // the pins have to be compared with the table
+	// missedIn is the value of [view.Cluster.Rounds] at the last claim that was delivered as a transitional message. Other members
+	// may have granted that claim, so the table of that round does not show every migration.
+	missedIn int
 }
 
 // expectArrival begins a migration to one of this node's machines.
@@ -154,7 +157,7 @@ func (l *Node) updatePins() {
 // mayUnpin reports whether a migration that the table does not list has certainly ended.
 func (l *Node) mayUnpin(m *machine, pin hold.Hold, since time.Duration) bool {
 	isPending := func(a arrival) bool { return a.order.Claim.Peer == m.id && a.pin.Resource == pin.Resource }
-	if slices.ContainsFunc(l.arrivals.waiting, isPending) || !l.Roll.IsSettled(m.id, pin.Resource) {
+	if slices.ContainsFunc(l.arrivals.waiting, isPending) || !l.Roll.IsSettled(m.id, pin.Resource) || l.arrivals.missedIn == l.Rounds {
 		return false
 	}
 	source := l.MachineNamed(pin.Peer)

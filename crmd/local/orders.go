@@ -40,7 +40,7 @@ func (l *Node) OnInvoke(sender *peer.Node, m *wire.Invoke, isTransitional bool) 
 	switch {
 	case m.Claim == nil:
 	case isTransitional: // The other members may not receive the claim.
-		err = roll.ErrNotOpen
+		err, l.arrivals.missedIn = roll.ErrNotOpen, l.Rounds
 	case m.Source != 0:
 		if m.To == l.Cfg.Self {
 			l.expectArrival(from, m)
