@@ -82,9 +82,14 @@ func (c *claims) claimFor(a *graph.Action) *roll.Claim {
 	claim.IgnoresAbsent = !c.UsesFencing()
 	if r := c.Configuration().FindResource(status.StripInstance(a.Primitive.ID), status.MatchBasename); r != nil {
 		claim.IgnoresAbsent = claim.IgnoresAbsent || !r.Any(status.NeedsFencing|status.NeedsUnfencing)
-		if clone := r.Top(false); a.Operation == "promote" && clone.Is(status.Promotable) {
+		switch clone := r.Top(false); {
+		case a.Operation == "promote" && clone.Is(status.Promotable):
 			claim.Limit = clone.PromotedMax
-		} else if a.Operation != "promote" && !r.Is(status.Unique) {
+		case a.Operation == "promote" || r.Is(status.Unique):
+		case a.Operation == "start" && clone.Variant == status.Clone:
+			claim.Limit = clone.CloneMax
+		default:
+			// A migration adds no instance. With a limit, the pins of two simultaneous migrations would refuse each other.
 			claim.Limit = roll.Unlimited
 		}
 	}

@@ -75,7 +75,7 @@ type Message struct {
 	Away     Away          `codec:",omitempty"`
 }
 
-// Unlimited is the limit of a resource that may run on every machine, such as an anonymous clone.
+// Unlimited is the limit of a claim that needs no room, such as the migration of an anonymous clone's instance.
 const Unlimited = math.MaxInt32
 
 // A Claim asks for an activation. It travels in the same sequence as the messages, as part of the DC's order.

@@ -153,7 +153,7 @@ func (g *generator) addResource(name string, extra Line) {
 	case l.has("prefer") || l.has("bundle"):
 	case isCloned:
 		l = g.withOptions(l, 40, extraCloneOptions).withArg("notify", g.maybeOneOf(15, "true"))
-		if kind != "unique" && !g.has("saboteur") { // Only the scheduler limits the number of anonymous instances.
+		if kind != "unique" {
 			l = l.withArg("max", g.maybeOneOf(20, "2"))
 		}
 	case g.has("focused") && len(g.others) == 0:
