@@ -83,10 +83,11 @@ func (w *world) sabotage(l Line) {
 	w.afterFault(until-w.now, s.prod)
 }
 
-// prod changes a node attribute in every partition, which makes each DC run the scheduler.
+// prod changes a node attribute in every partition, which makes each DC run the scheduler. The attribute has the name of a
+// promotion score, because the DC ignores an attribute that nothing reads.
 func (s *saboteur) prod() {
 	s.prods++
-	up := cib.AttrUpdate{Name: "prod", Value: fmt.Sprint(s.prods)}
+	up := cib.AttrUpdate{Name: "master-prod", Value: fmt.Sprint(s.prods)}
 	for _, m := range s.w.nodes {
 		if m.procs[cibDaemon].running() && m.procs[controllerDaemon].running() && m.controller.core != nil &&
 			m.controller.core.Status().DC == m.name {
