@@ -99,6 +99,7 @@ var (
 	ErrNotOpen  = errors.New("the cluster has not accounted for every node yet")
 	ErrAbsent   = errors.New("the node is not connected, or is leaving")
 	ErrUnpinned = errors.New("the target of the migration does not expect the resource")
+	ErrPromoted = errors.New("the resource may be promoted, and must be demoted before it can migrate")
 )
 
 // A HeldError refuses a claim because too many other machines have the hold.

@@ -230,6 +230,16 @@ func TestOnlyTheHolderOfTheTargetClaimsAMigration(t *testing.T) {
 	w.require(errors.Is(err, roll.ErrUnpinned), "the verdict is %v", err)
 }
 
+func TestPromotedResourceDoesNotMigrate(t *testing.T) {
+	w, dc := newCluster(t, 3)
+	w.start(dc, "node1", vm, nil)
+	w.start(dc, "node1", hold.Hold{Resource: vm.Resource, Role: hold.Promoted}, nil)
+	for _, c := range []roll.Claim{{Machine: "node1", Hold: outgoing("node0"), Peer: "node0"}, {Machine: "node0", Hold: vm, Peer: "node1"}} {
+		c.Round, c.Limit = dc.Round(), 1
+		w.require(errors.Is(dc.Check(c), roll.ErrPromoted), "the verdict on %+v is %v", c, dc.Check(c))
+	}
+}
+
 func TestHolderPinsOnlyAfterItsReportIsDelivered(t *testing.T) {
 	w, _ := newCluster(t, 3, far)
 	n := w.nodes[1]

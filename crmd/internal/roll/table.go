@@ -161,11 +161,14 @@ func (t *table) holders(h hold.Hold, ignoresAbsent bool) (list []Machine) {
 
 // check returns nil if the table has room for a claim.
 func (t *table) check(c Claim) error {
+	promoted := hold.Hold{Resource: c.Hold.Resource, Role: hold.Promoted}
 	switch {
 	case c.Round != t.round, !c.IgnoresAbsent && !t.isOpen(), t.silent > 0:
 		return ErrNotOpen
 	case !t.isPresent(c.Machine), c.Hold.Role == hold.Outgoing && !t.isPresent(c.Peer):
 		return ErrAbsent
+	case c.Peer != "" && (t.holdsOf(c.Machine).has(promoted) || t.holdsOf(c.Peer).has(promoted)):
+		return ErrPromoted // The resource would arrive in a role that the pin does not cover.
 	}
 	others := slices.DeleteFunc(t.holders(c.Hold, c.IgnoresAbsent), func(m Machine) bool { return m == c.Machine || m == c.Peer })
 	if len(others) >= c.Limit {
