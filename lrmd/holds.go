@@ -6,6 +6,7 @@ package lrmd
 import (
 	"context"
 
+	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/lrmd/hold"
 )
 
@@ -59,9 +60,13 @@ func (op Op) Holds() []hold.Hold {
 	return nil
 }
 
-// Found returns the holds that the result of a probe or a recurring monitor proves.
+// Found returns the holds that the result of a probe or a recurring monitor calls for. An error counts as a finding, unless the
+// scheduler ignores it and would therefore never stop the resource.
 func (res Result) Found() []hold.Hold {
-	if res.Op.Action != "monitor" || !res.Op.Agent.HasHolds() || !res.ShowsActive() {
+	isError := res.Status == StatusTimeout || res.Status == StatusDone && res.ExitCode != outcome.NotRunning
+	isIgnored := res.Op.Params["CRM_meta_on_fail"] == "ignore" ||
+		res.Op.Interval == 0 && (res.ExitCode == outcome.NotInstalled || res.ExitCode == outcome.InvalidParam)
+	if res.Op.Action != "monitor" || !res.Op.Agent.HasHolds() || !res.ShowsActive() && (!isError || isIgnored) {
 		return nil
 	}
 	found := []hold.Hold{{Resource: res.Op.Resource}}
