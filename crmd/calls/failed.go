@@ -67,18 +67,6 @@ func (b *Book) isFencedSinceFailure(f *failedCall, n *peer.Node) bool {
 	return covered > 0 && (f.FailedIn <= covered || !n.Ring && n.LeftRing <= covered)
 }
 
-// replyFencing delivers the result of a fencing request, which may have been made on behalf of a [failedCall].
-func (b *Book) replyFencing(t step.Token, err error) {
-	i := slices.IndexFunc(b.failed, func(f *failedCall) bool { return f.Token == t })
-	if i < 0 {
-		b.reply(t, err)
-		return
-	}
-	f := b.failed[i]
-	f.isAsking, f.failure = false, err
-	f.retryAt = b.Now.Mono + time.Duration(f.attempts)*attemptPause
-}
-
 // Proceed answers or advances each [failedCall]. Call it after each event.
 func (b *Book) Proceed() {
 	for _, f := range slices.Clone(b.failed) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd"
@@ -116,4 +117,16 @@ func (b *Book) CatchUp() {
 			b.Fenced(e)
 		}
 	}
+}
+
+// replyFencing delivers the result of a fencing request, which may have been made on behalf of a [failedCall].
+func (b *Book) replyFencing(t step.Token, err error) {
+	i := slices.IndexFunc(b.failed, func(f *failedCall) bool { return f.Token == t })
+	if i < 0 {
+		b.reply(t, err)
+		return
+	}
+	f := b.failed[i]
+	f.isAsking, f.failure = false, err
+	f.retryAt = b.Now.Mono + time.Duration(f.attempts)*attemptPause
 }

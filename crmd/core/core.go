@@ -93,14 +93,6 @@ func (c *Core) proceed() {
 	c.node.ContinueDeparture()
 }
 
-// configured handles a possible change of the configuration.
-func (c *Core) configured() {
-	c.view.ForgetConfiguration()
-	c.node.Configured()
-	c.devices.Configured()
-	c.guard.Configured()
-}
-
 func (c *Core) hasEnded() bool { return c.view.State == fsa.Terminate || c.view.State == fsa.Halt }
 
 // rejectCall fails an API call that arrives after the controller has ended.

@@ -258,3 +258,19 @@ func (c *Core) setDC(member messaging.MemberID, cause string) {
 		v.Seen.IgnoreResults()
 	}
 }
+
+// awaitUpgrade keeps the DC role vacant while an upgrade is unfinished, and fills it afterward. It returns the reason for the wait.
+func (c *Core) awaitUpgrade() string {
+	v := c.view
+	why, hasDC := c.whyUpgradeBlocks(), v.DC != messaging.MemberID{}
+	switch {
+	case why != "" && hasDC:
+		const cause = "a node has an older release"
+		c.setDC(messaging.MemberID{}, cause)
+		v.Input(fsa.InElection, cause)
+		c.node.AwaitOffer()
+	case why == "" && !hasDC && v.Election.Decided():
+		c.applyElectionResult(v.Election.DC())
+	}
+	return why
+}

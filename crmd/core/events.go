@@ -211,3 +211,11 @@ func (c *Core) onTimer(name string) {
 	}
 	c.handOver()
 }
+
+// configured handles a possible change of the configuration.
+func (c *Core) configured() {
+	c.view.ForgetConfiguration()
+	c.node.Configured()
+	c.devices.Configured()
+	c.guard.Configured()
+}

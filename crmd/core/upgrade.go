@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/crmd/fsa"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
@@ -53,22 +52,6 @@ func (c *Core) whyUpgradeBlocks() string {
 	}
 	return "no resource is managed and no node is fenced until all nodes run the new release of Quorate: " +
 		remedy + strings.Join(names, " and ") + ", and then end maintenance mode" + ifAbsent
-}
-
-// awaitUpgrade keeps the DC role vacant while an upgrade is unfinished, and fills it afterward. It returns the reason for the wait.
-func (c *Core) awaitUpgrade() string {
-	v := c.view
-	why, hasDC := c.whyUpgradeBlocks(), v.DC != messaging.MemberID{}
-	switch {
-	case why != "" && hasDC:
-		const cause = "a node has an older release"
-		c.setDC(messaging.MemberID{}, cause)
-		v.Input(fsa.InElection, cause)
-		c.node.AwaitOffer()
-	case why == "" && !hasDC && v.Election.Decided():
-		c.applyElectionResult(v.Election.DC())
-	}
-	return why
 }
 
 // refuseOlderMembers makes the older controllers log the reason. Each of them listens only to the member that it takes for the DC.

@@ -9,14 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/internal/roll"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
-	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -37,22 +34,6 @@ func (f *fencer) notePlan(g *graph.Graph) {
 	for _, o := range f.operations {
 		f.recallIfUnplanned(o)
 	}
-}
-
-// recallIfUnplanned withdraws a planned fencing that the latest plan lacks, and an unfencing that would delay a planned fencing.
-func (f *fencer) recallIfUnplanned(o *operation) {
-	isShared := slices.ContainsFunc(f.operations, func(other *operation) bool { return other.shares == o.ID && !other.IsPlanned() })
-	switch isPlanned := f.planned[strings.ToLower(o.Target)]; {
-	case f.planned == nil || o.recall != "" || !o.IsPlanned() || isShared:
-		return
-	case o.Action == "on" && isPlanned:
-		o.recall = o.Target + " is being fenced"
-	case o.Action != "on" && !isPlanned:
-		o.recall = "the scheduler no longer requires the fencing of " + o.Target
-	default:
-		return
-	}
-	f.Send(&wire.Message{FenceRecall: &wire.FenceRecall{ID: o.ID, Why: o.recall}})
 }
 
 // fireFencing executes a fencing action of the graph.
@@ -152,14 +133,6 @@ func (f *fencer) logFailure(e fencing.Event) {
 		f.Log(step.Error, "giving up on fencing until the cluster changes; fence the node by hand, "+
 			"or make sure that it is off and run stonith_admin --confirm",
 			"target", e.Target, "stonith_max_attempts", f.Options.Int("stonith-max-attempts"))
-	}
-}
-
-// requireUnfencing clears the record that a node was unfenced, because an incomplete fencing may have revoked its access.
-func (f *fencer) requireUnfencing(target string) {
-	if id := cmp.Or(attrs.NodeID(f.Root, target), target); f.Seen.Attr(id, view.UnfencedAttr) != "" {
-		f.Log(step.Warn, "unfencing a node again because an incomplete fencing operation may have revoked the node's access", "target", target)
-		f.writer.setAttr(cib.AttrUpdate{Node: target, Name: view.UnfencedAttr, Value: "0"}, nil)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
@@ -315,4 +316,28 @@ func (f *fencer) abandonOrphans() {
 
 func joinWhy(parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), "; ")
+}
+
+// recallIfUnplanned withdraws a planned fencing that the latest plan lacks, and an unfencing that would delay a planned fencing.
+func (f *fencer) recallIfUnplanned(o *operation) {
+	isShared := slices.ContainsFunc(f.operations, func(other *operation) bool { return other.shares == o.ID && !other.IsPlanned() })
+	switch isPlanned := f.planned[strings.ToLower(o.Target)]; {
+	case f.planned == nil || o.recall != "" || !o.IsPlanned() || isShared:
+		return
+	case o.Action == "on" && isPlanned:
+		o.recall = o.Target + " is being fenced"
+	case o.Action != "on" && !isPlanned:
+		o.recall = "the scheduler no longer requires the fencing of " + o.Target
+	default:
+		return
+	}
+	f.Send(&wire.Message{FenceRecall: &wire.FenceRecall{ID: o.ID, Why: o.recall}})
+}
+
+// requireUnfencing clears the record that a node was unfenced, because an incomplete fencing may have revoked its access.
+func (f *fencer) requireUnfencing(target string) {
+	if id := cmp.Or(attrs.NodeID(f.Root, target), target); f.Seen.Attr(id, view.UnfencedAttr) != "" {
+		f.Log(step.Warn, "unfencing a node again because an incomplete fencing operation may have revoked the node's access", "target", target)
+		f.writer.setAttr(cib.AttrUpdate{Node: target, Name: view.UnfencedAttr, Value: "0"}, nil)
+	}
 }

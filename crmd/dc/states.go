@@ -5,7 +5,6 @@ package dc
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -144,52 +143,10 @@ func hasAttrs(state *etree.Element, attrs [][2]string) bool {
 	return true
 }
 
-// verifyCIB corrects the CIB if it contradicts what this DC knows. After a merge, for example, the DC of the other
-// partition might have overwritten this DC's updates. verifyCIB does nothing until the CIB shows all of this DC's
-// writes.
-func (s *nodeStates) verifyCIB() {
-	if !s.dirty || s.Root == nil || s.writer.isWriting() || s.writer.isCIBBehind() {
-		return
-	}
-	s.dirty = false
-	s.writer.forgetRefusals()
-
-	for _, n := range s.Peers.All() {
-		if state := s.NodeState(n.UUID()); (state != nil || s.needsState(n)) && !hasAttrs(state, s.desiredState(n)) {
-			delete(s.written, n.ID)
-		}
-	}
-	if document.Get(s.Root, "dc-uuid") != s.UUID() {
-		s.writeIdentity()
-	}
-
-	s.lastQuorum = ""
-	// If node IDs have to be corrected, postpone the remaining checks until the correction has been written.
-	if !s.correctNodeIDs() {
-		s.joins.restoreMembers()
-		if s.ReportWaitLeft() == 0 {
-			s.syncAbsentNodes()
-		}
-	}
-
-	s.syncQuorum()
-	s.syncNodeStates()
-}
-
 // onMissingTimeout stops waiting for controllers that have not started in time, and admits those that have stopped crashing.
 func (s *nodeStates) onMissingTimeout() {
 	s.markDirty()
 	s.syncNodeStates()
 	s.joins.offerNewcomers()
 	s.transitions.schedule("the wait for the controller of a node has ended")
-}
-
-// retryWrites repeats the node state updates and node removals after the CIB has refused a
-// write. It also requests a scheduler run.
-func (s *nodeStates) retryWrites() {
-	s.dirty = true
-	for _, name := range slices.Sorted(maps.Keys(s.removing)) {
-		s.remove(name)
-	}
-	s.transitions.schedule("the CIB refused an update from the DC")
 }

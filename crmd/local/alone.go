@@ -6,6 +6,8 @@ package local
 import (
 	"time"
 
+	"github.com/quorate/quorate/crmd/devices"
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
 )
 
@@ -108,4 +110,27 @@ func (l *Node) trackDC() {
 		l.dcWait.until = l.Now.Mono + dcWaitTimeout
 	}
 	l.dcWait.hadDC = l.hasDC()
+}
+
+// OnFenced handles the news that the devices of a job have succeeded. If this controller is their target, they have only cut the
+// node off, or have reported a false success. The node then stops all resources and stays out of the cluster, or resets itself
+// if fence-reaction says so.
+func (l *Node) OnFenced(s fencing.Status) {
+	if s.Job.Action == "on" {
+		return
+	}
+	if r := l.remotes[l.Remote(s.Job.Target)]; r != nil {
+		l.detachFenced(r)
+	}
+	if s.Process != l.Boot || s.UsesWatchdog || l.IsFenced || l.leaving {
+		return
+	}
+	l.Log(step.Error, "this node was allegedly just fenced", "by", l.Peers.Get(s.Job.Runner.Node).Name, "for", s.Job.Client)
+	l.IsFenced, l.alone = true, true
+	if l.Options.Text("fence-reaction") == "panic" {
+		l.reset()
+		return
+	}
+	l.Emit(step.SetTimer{Name: timerFenced, At: l.Now.Mono + devices.FencedLimit})
+	l.stopAll()
 }

@@ -191,3 +191,6 @@ func (l *Node) cancelMigrationsToAbsentNodes() {
 		}
 	}
 }
+
+// GroupChanged handles a change of the controllers' group.
+func (l *Node) GroupChanged() { l.cancelMigrationsToAbsentNodes() }

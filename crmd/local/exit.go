@@ -10,8 +10,6 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd"
-	"github.com/quorate/quorate/crmd/devices"
-	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/fsa"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
@@ -23,29 +21,6 @@ import (
 
 // ErrFenced is the exit error of a controller that has learned that its own node was fenced.
 var ErrFenced = errors.New("crmd: this node was fenced; it stays out of the cluster until it is started again")
-
-// OnFenced handles the news that the devices of a job have succeeded. If this controller is their target, they have only cut the
-// node off, or have reported a false success. The node then stops all resources and stays out of the cluster, or resets itself
-// if fence-reaction says so.
-func (l *Node) OnFenced(s fencing.Status) {
-	if s.Job.Action == "on" {
-		return
-	}
-	if r := l.remotes[l.Remote(s.Job.Target)]; r != nil {
-		l.detachFenced(r)
-	}
-	if s.Process != l.Boot || s.UsesWatchdog || l.IsFenced || l.leaving {
-		return
-	}
-	l.Log(step.Error, "this node was allegedly just fenced", "by", l.Peers.Get(s.Job.Runner.Node).Name, "for", s.Job.Client)
-	l.IsFenced, l.alone = true, true
-	if l.Options.Text("fence-reaction") == "panic" {
-		l.reset()
-		return
-	}
-	l.Emit(step.SetTimer{Name: timerFenced, At: l.Now.Mono + devices.FencedLimit})
-	l.stopAll()
-}
 
 // exitAfterFencing ends the controller on a node that has survived its fencing and has stopped what it could. If anything is
 // left, such as an unmanaged resource, the controller exits without leaving the group, so that the node counts as lost.

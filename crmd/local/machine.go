@@ -4,6 +4,7 @@
 package local
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/hold"
 	"github.com/quorate/quorate/transition/graph"
 )
 
@@ -142,4 +144,20 @@ func keysIn(snap lrmd.Snapshot) map[string]bool {
 func targetRC(op lrmd.Op) int {
 	key, _ := graph.ParseKey(op.UserData)
 	return key.TargetRC
+}
+
+// machines returns this node, and the remote nodes with which it has a session.
+func (l *Node) machines() []*machine {
+	list := []*machine{l.machine}
+	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
+		if r := l.remotes[name]; r.live {
+			list = append(list, r.machine)
+		}
+	}
+	return list
+}
+
+func (l *Node) noteHolds(m roll.Machine, u hold.Update) {
+	l.Roll.OnUpdate(m, u)
+	l.arrivals.isDue = l.arrivals.isDue || slices.ContainsFunc(u.Holds, func(h hold.Hold) bool { return h.Role == hold.Incoming })
 }

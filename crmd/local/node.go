@@ -131,9 +131,6 @@ func (l *Node) Configured() {
 	l.restoreNodeEntries()
 }
 
-// GroupChanged handles a change of the controllers' group.
-func (l *Node) GroupChanged() { l.cancelMigrationsToAbsentNodes() }
-
 // Ready reports whether the executor has sent its first snapshot and its holds.
 func (l *Node) Ready() bool { return l.ready && l.Roll.IsSealed() }
 

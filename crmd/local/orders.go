@@ -5,7 +5,6 @@ package local
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 
@@ -65,11 +64,6 @@ func (l *Node) OnInvoke(sender *peer.Node, m *wire.Invoke, isTransitional bool) 
 	}
 }
 
-func (l *Node) refuseClaim(m *wire.Invoke, err error) {
-	l.Log(step.Warn, "the roll call has refused a claim", "key", m.Action.OperationKey, "node", m.Action.OnNode, "why", err.Error())
-	l.ack(m.Key, "refused: "+err.Error(), cib.Version{})
-}
-
 // runGranted runs the orders whose grants have become usable.
 func (l *Node) runGranted() {
 	l.granted = slices.DeleteFunc(l.granted, func(o grantedOrder) bool {
@@ -127,22 +121,6 @@ func (l *Node) whyRefuse(from messaging.MemberID, a *graph.Action, isLocal bool)
 
 // OnHolds handles an update from this node's executor.
 func (l *Node) OnHolds(u hold.Update) { l.noteHolds(l.id, u) }
-
-func (l *Node) noteHolds(m roll.Machine, u hold.Update) {
-	l.Roll.OnUpdate(m, u)
-	l.arrivals.isDue = l.arrivals.isDue || slices.ContainsFunc(u.Holds, func(h hold.Hold) bool { return h.Role == hold.Incoming })
-}
-
-// machines returns this node, and the remote nodes with which it has a session.
-func (l *Node) machines() []*machine {
-	list := []*machine{l.machine}
-	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
-		if r := l.remotes[name]; r.live {
-			list = append(list, r.machine)
-		}
-	}
-	return list
-}
 
 // watchSeals repeats the requests for a seal that have been lost.
 func (l *Node) watchSeals() {

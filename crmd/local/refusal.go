@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/hold"
@@ -112,4 +113,9 @@ func lostResult(op lrmd.Op, now time.Time, why string) lrmd.Result {
 	return lrmd.Result{
 		Op: op, CallID: -1, ExitCode: 1, Status: lrmd.StatusError, ExitReason: why, Started: now, Ended: now, Lost: true,
 	}
+}
+
+func (l *Node) refuseClaim(m *wire.Invoke, err error) {
+	l.Log(step.Warn, "the roll call has refused a claim", "key", m.Action.OperationKey, "node", m.Action.OnNode, "why", err.Error())
+	l.ack(m.Key, "refused: "+err.Error(), cib.Version{})
 }

@@ -32,21 +32,6 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) (names []stri
 	return names
 }
 
-// mayBeRunning returns the sorted names of the resources that may be running according to the snapshot of a
-// node's executor.
-func mayBeRunning(node string, snap lrmd.Snapshot) []string {
-	known := history.NewNode(node, node)
-	known.Restore(snap, nil)
-	names := slices.Clone(snap.Strays)
-	for _, rsc := range known.Resources() {
-		if rsc.Active() {
-			names = append(names, rsc.ID)
-		}
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
-}
-
 // compareRemotes rewrites the state of each attached remote node that is out of date in the CIB.
 func (l *Node) compareRemotes() {
 	l.restoreNodeEntries()

@@ -230,3 +230,18 @@ func (l *Node) failBundleContainer(r *remote) {
 		}
 	}
 }
+
+// mayBeRunning returns the sorted names of the resources that may be running according to the snapshot of a
+// node's executor.
+func mayBeRunning(node string, snap lrmd.Snapshot) []string {
+	known := history.NewNode(node, node)
+	known.Restore(snap, nil)
+	names := slices.Clone(snap.Strays)
+	for _, rsc := range known.Resources() {
+		if rsc.Active() {
+			names = append(names, rsc.ID)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
