@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
@@ -37,7 +36,7 @@ func (b *Book) requestFencing(ev step.Fence) error {
 	}
 	req := fencing.Request{
 		ID: b.Cfg.NewID(), Target: ev.Node, Action: ev.Action, Client: "stonith_admin", Origin: b.Cfg.Name,
-		Timeout: ev.Timeout, Delay: ev.Delay, Version: cib.Version{AdminEpoch: b.Version.AdminEpoch, Epoch: b.Version.Epoch},
+		Timeout: ev.Timeout, Delay: ev.Delay, Version: b.Epoch(),
 	}
 	if ev.Tag != "" {
 		req.Client += fmt.Sprintf(".%.*s", maxTag, quote.Line(ev.Tag))

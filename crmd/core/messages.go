@@ -95,7 +95,9 @@ func (c *Core) onDCState(state wire.DCState) {
 	if c.dcState = state; !state.Idle {
 		return
 	}
-	c.guard.DCIdle()
+	if c.node.Joined() {
+		c.guard.DCIdle(state.Epoch)
+	}
 	// An idle DC has admitted all members, some of them perhaps while this controller was in another partition.
 	for _, n := range c.view.Peers.All() {
 		if n.Online() && n.IsAway && c.node.Joined() && n.StartedAt <= c.view.RoundSince && !c.view.IsCrashLooping(n) {

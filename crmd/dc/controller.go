@@ -145,7 +145,7 @@ func (d *Controller) Transition() int { return d.transitions.lastID() }
 
 // publishState notifies the members when the DC becomes busy or idle.
 func (d *Controller) publishState() {
-	if now := (wire.DCState{Idle: d.Idle(), Transition: d.transitions.lastID()}); d.published == nil || *d.published != now {
+	if now := (wire.DCState{Idle: d.Idle(), Transition: d.transitions.lastID(), Epoch: d.Epoch()}); d.published == nil || *d.published != now {
 		d.published = &now
 		d.Send(&wire.Message{DCState: &now})
 	}

@@ -36,6 +36,7 @@ type fencer struct {
 	writer      *writer
 
 	operations []*operation
+	failedOn   string // the runner of the last job that failed
 	// orphans holds the time at which each pending operation was first seen without a job or a request.
 	orphans map[string]time.Duration
 
@@ -53,6 +54,7 @@ type operation struct {
 	// shares is the ID of an earlier operation whose result answers this request too, or "".
 	shares   string
 	attempts fencing.Attempts
+	delayed  []string        // the last level whose delay has passed
 	job      *fencing.Status // nil between jobs
 	round    int             // the value of [view.Cluster.Rounds] when the job was last known to exist
 	recall   string          // why the request is no longer needed, or ""
@@ -100,14 +102,14 @@ func (f *fencer) enqueue(req fencing.Request) {
 }
 
 // findEquivalent returns the ID of the latest operation against a request's target if it fulfills that request too. A client that
-// asks after the devices have acted, or after the target has entered the ring, wants the next boot to be fenced.
+// asks after a device may have acted, or after the target has entered the ring, wants the next boot to be fenced.
 func (f *fencer) findEquivalent(req fencing.Request) string {
 	for _, o := range slices.Backward(f.operations) {
 		if !strings.EqualFold(o.Target, req.Target) {
 			continue
 		}
 		n := f.Peers.ByName(req.Target)
-		isLate := o.job != nil && o.job.Phase == fencing.Acted || n != nil && n.EnteredAt > o.requestedAt
+		isLate := o.job != nil && (o.job.Phase == fencing.Acted || o.job.Phase == fencing.Running && len(o.job.Job.Devices) > 1) || n != nil && n.EnteredAt > o.requestedAt
 		if req.Action != "on" && o.recall == "" && (req.IsPlanned() && o.Action != "on" || req.Action == o.Action && !isLate) {
 			return cmp.Or(o.shares, o.ID)
 		}
@@ -129,13 +131,16 @@ func (f *fencer) onStatus(s fencing.Status) {
 	switch {
 	case o == nil, o.job != nil && o.job.Job.Runner.Node != s.Job.Runner.Node:
 	case s.Phase != fencing.Failed:
-		o.job, o.round = &s, f.Rounds
+		if o.job, o.round = &s, f.Rounds; s.Phase == fencing.Running {
+			o.delayed = s.Job.Devices
+		}
 	case s.Cause == fencing.Withdrawn:
 		f.endJob(o, s)
 		f.fail(o, joinWhy(o.attempts.Why, s.Why), fencing.Withdrawn)
 	default:
 		f.endJob(o, s)
-		o.attempts.Failed(s, f.Peers.Get(s.Job.Runner.Node).Name)
+		f.failedOn = f.Peers.Get(s.Job.Runner.Node).Name
+		o.attempts.Failed(s, f.failedOn)
 	}
 }
 
@@ -244,8 +249,11 @@ func (f *fencer) order(o *operation, level []fencing.Device, runner *peer.Node) 
 		o.Delay = f.raceDelay(o.Target)
 	}
 	job := fencing.Job{Request: o.Request, Runner: runner.Member, Round: f.Round, Devices: fencing.IDs(level)}
-	if job.Version = (cib.Version{AdminEpoch: f.Version.AdminEpoch, Epoch: f.Version.Epoch}); o.Delay > 0 {
+	if job.Version = f.Epoch(); o.Delay > 0 {
 		job.Delay = max(o.requestedAt+o.Delay-f.Now.Mono, 0) // The delay applies once to the whole operation.
+	}
+	if slices.Equal(o.delayed, job.Devices) {
+		job.Delay = -1
 	}
 	onRunner := f.Devices(runner.Name) // Rules can give each node its own parameters.
 	for _, d := range level {
@@ -277,6 +285,9 @@ func (f *fencer) runners() (names []string) {
 		default:
 			names = append(names, n.Name)
 		}
+	}
+	if at := slices.Index(names, f.failedOn); at >= 0 { // That node may be unable to reach the devices.
+		names = append(slices.Delete(names, at, at+1), f.failedOn)
 	}
 	return names
 }

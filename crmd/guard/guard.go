@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/peer"
@@ -38,9 +39,10 @@ type Guard struct {
 	// hadUnmanaged is set if a resource has been unmanaged since the DC was last idle. An administrator may then have started a
 	// service here that no probe has found.
 	hadUnmanaged bool
-	wasLeased    bool // the lease was valid at the previous event
-	isDetaching  bool // the controller is about to exit and leave resources running
-	termsRound   int  // the value of [view.Cluster.Rounds] for which the terms' members were set
+	probedFor    *cib.Version // the last configuration for which this node has been probed, or nil
+	wasLeased    bool         // the lease was valid at the previous event
+	isDetaching  bool         // the controller is about to exit and leave resources running
+	termsRound   int          // the value of [view.Cluster.Rounds] for which the terms' members were set
 	notice       view.Notice
 }
 
@@ -73,10 +75,10 @@ func (g *Guard) mayHaveUnmanaged() bool {
 	return g.hasUnmanagingSetting || slices.ContainsFunc(g.Peers.All(), isInMaintenance)
 }
 
-// DCIdle handles the announcement that the DC is idle, which means that the probes after a maintenance have ended.
-func (g *Guard) DCIdle() {
+// DCIdle handles the announcement that the DC is idle, which means that all probes for its configuration have ended.
+func (g *Guard) DCIdle(epoch cib.Version) {
 	if g.HasCurrentQuorum() && !g.Stale {
-		g.hadUnmanaged = g.mayHaveUnmanaged()
+		g.hadUnmanaged, g.probedFor = g.mayHaveUnmanaged(), &epoch
 	}
 }
 
@@ -137,5 +139,7 @@ func (g *Guard) WhyUnprotected() string {
 	return ""
 }
 
-// mayRunServices reports whether anything may be active on this node.
-func (g *Guard) mayRunServices() bool { return g.HoldsAnything() || g.hadUnmanaged }
+// mayRunServices reports whether anything may be active on this node, including a service that no probe has found yet.
+func (g *Guard) mayRunServices() bool {
+	return g.HoldsAnything() || g.hadUnmanaged || g.probedFor == nil || g.probedFor.Compare(g.Epoch()) < 0
+}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/internal/roll"
@@ -150,4 +151,9 @@ func (c *Cluster) flush() {
 	for _, m := range promises.Send {
 		c.out = append(c.out, step.Send{Msg: &wire.Message{V: c.Speakers.Version(), Terms: &m}})
 	}
+}
+
+// Epoch returns the version of the configuration.
+func (c *Cluster) Epoch() cib.Version {
+	return cib.Version{AdminEpoch: c.Version.AdminEpoch, Epoch: c.Version.Epoch}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/internal/roll"
 	"github.com/quorate/quorate/crmd/internal/terms"
@@ -159,6 +160,7 @@ type FenceForget struct{ ID, Target string }
 type DCState struct {
 	Idle       bool
 	Transition int
+	Epoch      cib.Version // that of the configuration for which the DC is idle
 }
 
 // An Ask message requests the status of a node's controller. If the To field is 0, no controller answers. A

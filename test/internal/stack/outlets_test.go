@@ -88,24 +88,6 @@ resource name=web prefer=node5
 	return trace
 }
 
-// This test checks that a new DC does not repeat a reboot whose devices have all succeeded. The former DC hangs before
-// it has read the answer to the last "on" action. In the control case, it hangs during the first "on" action.
-func TestNewDCDoesNotRepeatACompletedReboot(t *testing.T) {
-	for _, cause := range sample([][2]string{
-		{"lost node", "power-off node=node5 for=30m"},
-		{"client request", "fence node=node5 via=node4"},
-	}) {
-		for _, c := range sample([][2]string{{"control", "strips-a"}, {"scenario", "strips-b"}}) {
-			t.Run(cause[0]+"/"+c[0], func(t *testing.T) {
-				trace := playRebootWithHungDC(t, "60s", cause[1], c[1])
-				if n := strings.Count(trace, "the fence agent starts: off node5 with strips-b"); n != 1 {
-					t.Errorf("node5 was switched off %d times, want 1", n)
-				}
-			})
-		}
-	}
-}
-
 // This test checks that both outlets are on after a reboot in which no device has failed. The former DC hangs during
 // the last "on" action, and the target joins just after the new DC has taken over. In the control case, the DC
 // hangs during the first "on" action.

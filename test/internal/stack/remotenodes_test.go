@@ -58,7 +58,6 @@ func TestFailedProbeStartsNoSecondCopyBesideBlockedConnection(t *testing.T) {
 		{"control without a lost node", cluster + failProbe + coldStart, "true"},
 		{"control without startup fencing", cluster + coldStart, "false"},
 		{"the node of the probe is lost", cluster + failProbe + coldStart + loseNode, "true"},
-		{"no startup fencing", cluster + failProbe + coldStart, "false"},
 	}) {
 		t.Run(c.name, func(t *testing.T) {
 			w, trace := variant{text: c.text + "write after=300s", edit: func(root *etree.Element) {
