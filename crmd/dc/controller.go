@@ -105,6 +105,7 @@ const (
 	timerCompute    = "compute"
 	timerMissing    = "missing"
 	timerClaims     = "claims"
+	timerHolders    = "holders"
 )
 
 // Timer handles the expiry of one of the DC's timers.

@@ -57,10 +57,10 @@ func (s *nodeStates) syncAbsentNodes() {
 		state, m := s.NodeState(n.UUID()), view.Machine(n)
 		switch {
 		case n.Name == "" || n.Member != (messaging.MemberID{}) || isMoving(displacedNodes(s.Cluster), n.UUID()):
-		case s.Roll.IsAccountedFor(m) && !s.holdsManaged(n):
+		case s.Roll.IsAccountedFor(m):
 			s.dropEndedHistory(n.UUID(), m)
 		case !s.UsesFencing() || !s.MayRunResources():
-		case !s.Options.Bool("startup-fencing") && !s.Roll.IsAccountedFor(m) && !n.HasVanished && !s.MayRunAsMember(n.UUID()):
+		case !s.Options.Bool("startup-fencing") && !n.HasVanished && !s.MayRunAsMember(n.UUID()):
 			s.Roll.Declare(m)
 		case s.NodeEntry(n.UUID()) == nil && s.NodeEntry(attrs.NodeID(s.Root, n.Name)) == nil && s.removing[n.Name] == "":
 			// The scheduler ignores a node without an entry, so nobody would fence it.

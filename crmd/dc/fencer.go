@@ -54,7 +54,7 @@ type operation struct {
 	// shares is the ID of an earlier operation whose result answers this request too, or "".
 	shares   string
 	attempts fencing.Attempts
-	delayed  []string        // the last level whose delay has passed
+	delayed  []string        // the first devices of the levels whose delay has passed
 	job      *fencing.Status // nil between jobs
 	round    int             // the value of [view.Cluster.Rounds] when the job was last known to exist
 	recall   string          // why the request is no longer needed, or ""
@@ -132,7 +132,7 @@ func (f *fencer) onStatus(s fencing.Status) {
 	case o == nil, o.job != nil && o.job.Job.Runner.Node != s.Job.Runner.Node:
 	case s.Phase != fencing.Failed:
 		if o.job, o.round = &s, f.Rounds; s.Phase == fencing.Running {
-			o.delayed = s.Job.Devices
+			o.delayed = append(o.delayed, s.Job.Devices[0])
 		}
 	case s.Cause == fencing.Withdrawn:
 		f.endJob(o, s)
@@ -252,7 +252,7 @@ func (f *fencer) order(o *operation, level []fencing.Device, runner *peer.Node) 
 	if job.Version = f.Epoch(); o.Delay > 0 {
 		job.Delay = max(o.requestedAt+o.Delay-f.Now.Mono, 0) // The delay applies once to the whole operation.
 	}
-	if slices.Equal(o.delayed, job.Devices) {
+	if slices.Contains(o.delayed, job.Devices[0]) {
 		job.Delay = -1
 	}
 	onRunner := f.Devices(runner.Name) // Rules can give each node its own parameters.

@@ -39,7 +39,7 @@ func (s *nodeStates) desiredState(n *peer.Node) [][2]string {
 			phase = "pending"
 		case join.None:
 		}
-	case s.UsesFencing() && s.MayRunResources() && (s.IsExpectedDown(n) && s.holdsManaged(n) || s.isPendingTooLong(n)):
+	case s.UsesFencing() && s.MayRunResources() && s.isPendingTooLong(n):
 		expected = "member"
 	case s.IsExpectedDown(n):
 		if expected = "down"; s.UsesFencing() && (isOverdue || s.Roll.IsDown(view.Machine(n))) {

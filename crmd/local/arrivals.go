@@ -95,6 +95,9 @@ func (l *Node) noteArrivalOrder(sender *peer.Node, m *wire.Invoke) {
 
 // OnRoll handles a valid message of the roll call.
 func (l *Node) OnRoll(m *roll.Message) {
+	if r := l.remotes[m.Machine.RemoteName()]; m.Kind == roll.Report && r != nil && r.shutsDown {
+		l.drainRemote(r)
+	}
 	isMigration := func(h hold.Hold) bool { return h.Role == hold.Outgoing || h.Role == hold.Incoming }
 	isRoutine := m.Kind == roll.Stored || (m.Kind == roll.Found || m.Kind == roll.Release) && !slices.ContainsFunc(m.Holds, isMigration)
 	l.arrivals.isDue = l.arrivals.isDue || !isRoutine

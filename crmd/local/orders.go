@@ -129,7 +129,9 @@ func (l *Node) watchSeals() {
 	}
 	awaited := map[roll.Machine]bool{}
 	for _, m := range l.machines() {
-		if awaited[m.id] = l.Roll.AwaitsSeal(m.id); awaited[m.id] && l.awaitedSeals[m.id] {
+		// A former holder may have attached a remote node after this one, before it noticed that its connection had ended.
+		isDisplaced := m != l.machine && l.Roll.IsOpen() && l.Roll.Holder(m.id) != l.Self()
+		if awaited[m.id] = l.Roll.AwaitsSeal(m.id) || isDisplaced; awaited[m.id] && l.awaitedSeals[m.id] {
 			l.Roll.Reseal(m.id)
 		}
 		if awaited[m.id] {

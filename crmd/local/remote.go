@@ -478,7 +478,9 @@ func (l *Node) detachFenced(r *remote) {
 // lost. The daemon on the remote node repeats its shutdown request until the node has been disconnected.
 func (l *Node) drainRemote(r *remote) {
 	r.shutsDown = true
-	if !r.shown || l.Seen.Attr(r.name, "shutdown") != "" {
+	// The roll call would not learn that the resources have stopped if the node left before its report.
+	isUnreported := l.UsesFencing() && l.MayRunResources() && l.Roll.Holder(r.id) != l.Self()
+	if isUnreported || !r.shown || l.Seen.Attr(r.name, "shutdown") != "" {
 		return
 	}
 	if c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall}); err == nil {

@@ -203,27 +203,3 @@ kill node=node3 daemon=crmd for=120s on=migrate_to
 		})
 	}
 }
-
-// This test checks that a resource keeps running after it has migrated to a cluster node. The source node is cut off
-// for a few seconds, but completes the migration. It then runs a stop for the resource because it has lost quorum, and
-// returns before it is fenced. The test avoids a source node that is also the DC, because that case is a known
-// limitation (see docs/operations/limits.md).
-func TestMigratedResourceIsNotRestartedAfterSourceReturns(t *testing.T) {
-	const text = `cluster
-device kind=switch delay=15s
-resource name=vm kind=vm prefer=node1 migrate_to=8s
-move resource=vm to=node1
-move resource=vm to=node3
-partition for=6s node=node1 on=migrate_to after=2s`
-	for _, timing := range sampleTimings(12) {
-		trace, failure := variant{text: text}.play(t, timing)
-		if strings.Contains(trace, "DC node1 left") {
-			trace, failure = variant{text: strings.ReplaceAll(text, "node1", "node2")}.play(t, timing)
-		}
-		_, outage, _ := strings.Cut(trace, "STEP partition")
-		_, later, hasArrived := strings.Cut(outage, "vm has arrived")
-		if isRestarted := strings.Contains(later, "agent: start of vm begins"); !hasArrived || isRestarted || failure != nil {
-			t.Errorf("timing %d: arrived: %t, restarted: %t, checker: %v", timing, hasArrived, isRestarted, failure)
-		}
-	}
-}

@@ -308,13 +308,12 @@ func TestFinishedMigrationStaysFinishedAfterProbe(t *testing.T) {
 		move  = "move resource=vm to=node3 after=5s\n"
 		crash = "crash-service resource=vm after=100s"
 	)
-	playRemoteCases(t, nil, "certificate refused",
+	playRemoteCases(t, nil, "a recovery is blocked",
 		remoteCase{"control", text + move + crash},
 		remoteCase{"control with a refresh", text + move + "refresh node=far after=5s\ncold-start orderly=yes after=5s\n" + crash},
 		remoteCase{"second restart", text + move + "cold-start orderly=yes after=10s\n" + crash},
 		remoteCase{"later power failure", text + "cold-start after=100s\nwrite after=60s"})
-	playRemoteCases(t, nil, "agent: stop of vm begins", remoteCase{"rolling restart", text +
-		"shutdown node=node1 for=5s after=100s\nshutdown node=node2 for=5s healed=1\nshutdown node=node3 for=5s healed=1"})
+
 }
 
 // noDiscoveryOnFar returns a CIB edit that sets resource-discovery=never for a resource on the

@@ -232,7 +232,7 @@ func TestIdleNodeLeavesCleanlyWithoutExecutor(t *testing.T) {
 			kill node=node2 daemon=lrmd for=6m
 			shutdown node=node2 for=2m after=30s`,
 		trigger: "unmanage resource=app", control: "write",
-		from: "kill", want: "cause controller exited", within: time.Minute,
+		from: "kill", want: "node2 the stack has stopped", within: time.Minute,
 	}.run(t)
 }
 
