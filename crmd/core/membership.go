@@ -142,7 +142,7 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 		v.HaveQuorum = false
 		return
 	}
-	before, had, known, listed := v.Quorum, v.Quorum.Quorate, v.HaveQuorum, v.Peers.All()
+	before, had, known, names := v.Quorum, v.Quorum.Quorate, v.HaveQuorum, c.nodeNames()
 	left, entered := c.setRingView(q)
 	v.Quorum, v.HaveQuorum = q, true
 	v.WasQuorate = v.WasQuorate || q.Quorate
@@ -174,7 +174,7 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 		}
 	}
 	for _, n := range v.Peers.All() {
-		if known && n.Configured && !slices.Contains(listed, n) {
+		if known && c.isNewcomer(n, names) {
 			v.Roll.Introduce(view.Machine(n))
 		}
 		if !had && q.Quorate && !n.Ring {

@@ -174,8 +174,8 @@ func (c *Core) messageToDC(from messaging.MemberID, n *peer.Node, m *wire.Messag
 func (c *Core) onRemoveNode(removal *wire.RemoveNode) {
 	name := removal.Name
 	n := c.view.Peers.ByName(name)
-	if n != nil && n.Ring {
-		return
+	if n != nil && (n.Ring || n.Member != messaging.MemberID{}) {
+		return // The quorum view can lag behind the group, and the roll call needs every message of a member.
 	}
 	c.view.Log(step.Warn, "node removed by an operator", "node", name)
 	if n != nil {

@@ -70,6 +70,18 @@ func (c *Core) nodeNames() map[messaging.NodeID]string {
 	return names
 }
 
+// isNewcomer reports whether a node has just been added to the nodelist, and cannot hold anything. The map has the earlier names
+// of all nodes. A known name with a new ID is the same machine, which may still run what it held under its former ID.
+func (c *Core) isNewcomer(n *peer.Node, earlier map[messaging.NodeID]string) bool {
+	for id, name := range earlier { // any order
+		isNamesake := name != "" && strings.EqualFold(name, n.Name)
+		if id == n.ID || isNamesake && !c.view.Roll.IsDown(view.Machine(&peer.Node{ID: id})) {
+			return false
+		}
+	}
+	return n.Configured
+}
+
 // learnName updates a node's name from the node's election vote. The name in the vote overrides the name in the
 // local nodelist, because the nodelist might still contain the name of a machine that has been replaced. If the
 // cluster used that outdated name, it would fence the wrong machine.
