@@ -112,6 +112,7 @@ func (g *Guard) Proceed() {
 	if g.Roll.IsSpoiled() && !g.IsLeaving && g.MayBeTrusted() {
 		g.Roll.Restart()
 	}
+	g.forgetUnseenNodes()
 	g.offerTerms()
 	why := ""
 	// The status already shows that the whole partition lacks quorum.

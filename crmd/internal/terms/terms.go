@@ -159,6 +159,9 @@ func (b *Book) Deliver(from string, m Message) {
 	}
 }
 
+// Forget erases the terms of one node, which is always safe.
+func (b *Book) Forget(node string) { b.set(b.file.Heard, node, Terms{}) }
+
 // ForgetAll erases the terms of all other nodes, so that they can weaken them while this node is away.
 func (b *Book) ForgetAll() {
 	if !b.hasForgotten {
