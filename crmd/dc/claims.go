@@ -264,7 +264,7 @@ func (c *claims) fenceHolders() {
 	for _, m := range slices.Sorted(maps.Keys(c.fenceAt)) {
 		if f := c.transitions.fencer; c.Now.Mono >= c.fenceAt[m] && !f.takesDown(c.NameOf(m)) {
 			c.fenceAt[m] = c.Now.Mono + time.Minute
-			c.Log(step.Warn, "node "+c.NameOf(m)+" will be fenced: it is absent, and may be running a resource that has to start elsewhere")
+			c.Log(step.Warn, "fencing an absent node that may be running a resource which has to start elsewhere", "target", c.NameOf(m))
 			f.onRequest(fencing.Request{
 				ID: c.Cfg.NewID(), Target: c.NameOf(m), Action: c.Options.Text("stonith-action"), Client: "roll-call", Origin: c.Cfg.Name,
 			})

@@ -5,6 +5,7 @@ package stack
 
 import (
 	"regexp"
+	"strings"
 
 	"github.com/quorate/quorate/crmd/step"
 )
@@ -37,6 +38,9 @@ func (c *controller) noteLog(a step.Log) {
 		if m := fencingCauseText.FindStringSubmatch(text); m != nil && m[2] != "no reason given" {
 			w.promise.noteLogged(placement{m: w.machine(m[1])})
 		}
+	case strings.HasPrefix(a.Msg, "fencing an absent node"):
+		name, _ := a.Attrs[1].(string)
+		w.promise.noteLogged(placement{m: w.machine(name)})
 	case a.Msg == "cannot manage resources; asking for this node to be fenced":
 		w.promise.noteLogged(placement{m: c.m})
 	case a.Msg == "stopping a resource because its start was interrupted":
