@@ -58,7 +58,11 @@ func TestMigrationCommandDoesNotOutliveItsTimeoutIfExecutorDies(t *testing.T) {
 	c.awaitCreation("migrating")
 	c.loadConfig(1, "location away svc 500: node2")
 	c.signal(3, "lrmd", syscall.SIGKILL)
-	c.awaitCreation("active-node2")
+	// The fenced node cannot stop the service, so the recovery also waits until that node has given up and left.
+	lab.Until(t, 2*limit, "the service runs on node2", func() error {
+		_, err := os.Stat(c.path("active-node2"))
+		return err
+	})
 	c.write("resume", 0o644, "")
 	c.pause(2 * time.Second)
 	if c.hasFile("active-node1") && c.hasFile("active-node2") {

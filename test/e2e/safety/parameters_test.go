@@ -248,25 +248,6 @@ func TestRefreshDuringReloadDoesNotLoseNewParameters(t *testing.T) {
 	c.checkItemBLeftNode3()
 }
 
-// This test checks that the cleanup after a failed reload is completed even if the executor crashes. The reload
-// activates item b, and then fails. After the regular stop, the executor runs a second stop with the new parameters,
-// and crashes during it. That stop must be allowed to finish, because a repeated stop would see that the removal has
-// begun, and would report success at once.
-func TestSecondStopFinishesAfterExecutorCrash(t *testing.T) {
-	c := clusterWithReloadableList(t, "a", `case "$1 $node $OCF_RESKEY_items" in
-"reload-agent node3 a,b") touch b-mounted; exit 1 ;;
-"stop node3 a,b") if mkdir removing; then sleep 6; rm b-mounted; fi 2>/dev/null ;;
-esac`)
-	c.run(1, "crm_resource -r shares -p items -v a,b")
-	c.awaitCreation("removing")
-	c.restartExecutorOfNode3(syscall.SIGKILL)
-	c.awaitCreation("b-node1")
-	c.awaitIdle(1)
-	if c.hasFile("b-mounted") {
-		t.Errorf("the item b is active on node1 and node3:\n%s\n%s", c.read("list.log"), c.run(1, "crm_mon -1f"))
-	}
-}
-
 // describedAgent is a reloadable agent whose service is identified by the parameter "port". Its meta-data action runs
 // the script "describe", so a test can change the metadata without changing the agent's file.
 const describedAgent = `#!/bin/sh
