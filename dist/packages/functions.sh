@@ -41,9 +41,10 @@ advise_restart() {
 		return
 	fi
 	echo "quorate: the old programs run until you restart them: systemctl restart corosync pacemaker"
+	echo "quorate: to upgrade from release ad9bb27, first run: crm maintenance on. See upgrade.md in the manual."
 	if [ -n "$(lockspaces)" ]; then
-		echo "quorate: this node uses DLM. Do not restart it in maintenance mode, and first unmount the cluster"
-		echo "quorate: file systems that are not resources, or it will be fenced. See dlm.md in the manual."
+		echo "quorate: this node uses DLM. In maintenance mode, restart only pacemaker. Before you restart corosync, unmount"
+		echo "quorate: the cluster file systems that are not managed resources, or the node will be fenced. See dlm.md in the manual."
 	fi
 }
 
