@@ -13,5 +13,6 @@ var (
 	ErrBusy    = errors.New("lrmd: too many operations queued")
 	ErrInvalid = errors.New("lrmd: invalid operation")
 	// ErrOutdated means that the executor cannot take part in the roll call.
-	ErrOutdated = errors.New("the node's executor belongs to an older release; upgrade Quorate on that node and restart its services")
+	ErrOutdated = errors.New("the node's executor belongs to an older release; upgrade Quorate on that node, " +
+		"restart its daemon, and clean up its connection resource")
 )

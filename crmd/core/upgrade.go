@@ -16,13 +16,22 @@ import (
 // no DC while such a node is unaccounted for. The older controllers lose every election (see [wire.Outvote]), and the others leave
 // the role vacant. The wait outlasts the older controller, so that the last node is not fenced while it is being upgraded.
 
+// olderRemotes stands for all remote and guest nodes in the list of older nodes. Their release is unknown until the DC connects to
+// them, and it fences an older one. The first DC of this release therefore waits for maintenance mode.
+const olderRemotes messaging.NodeID = 0
+
 // learnOlderNodes adopts a voter's list of older nodes, which may have left before this controller started. A member speaks for
 // itself.
 func (c *Core) learnOlderNodes(ids []messaging.NodeID) {
+	v := c.view
 	for _, id := range ids {
-		if n := c.view.Peers.Find(id); n != nil && !n.Online() {
-			c.view.Speakers.SetOlder(id, true)
+		if n := v.Peers.Find(id); id == olderRemotes || n != nil && !n.Online() {
+			v.Speakers.SetOlder(id, true)
 		}
+	}
+	hasHadDC := c.dcState != wire.DCState{}
+	if len(v.Speakers.Older()) > 0 && !hasHadDC && len(v.Remotes()) > 0 {
+		v.Speakers.SetOlder(olderRemotes, true)
 	}
 }
 
@@ -32,15 +41,17 @@ func (c *Core) whyUpgradeBlocks() string {
 	var names []string
 	ifAbsent := ""
 	for _, id := range v.Speakers.Older() {
-		n := v.Peers.Find(id)
-		if n == nil || v.Roll.IsAccountedFor(view.Machine(n)) {
+		switch n := v.Peers.Find(id); {
+		case id == olderRemotes && !v.Options.Bool("maintenance-mode"):
+			names = append(names, "the remote and guest nodes")
+		case n == nil || v.Roll.IsAccountedFor(view.Machine(n)):
 			v.Speakers.SetOlder(id, false)
-			continue
-		}
-		name := v.NameOf(view.Machine(n))
-		names = append(names, name)
-		if !n.Ring {
-			ifAbsent = "; if " + name + " is switched off and will stay off, run stonith_admin --confirm " + name
+		default:
+			name := v.NameOf(view.Machine(n))
+			names = append(names, name)
+			if !n.Ring {
+				ifAbsent = "; if " + name + " is switched off and will stay off, run stonith_admin --confirm " + name
+			}
 		}
 	}
 	if len(names) == 0 {

@@ -12,6 +12,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/internal/roll"
+	"github.com/quorate/quorate/lrmd/hold"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -27,6 +29,13 @@ func samples() []*Message {
 			Attributes: []graph.Attr{{Name: "CRM_meta_timeout", Value: "20000"}}, Downed: []graph.Downed{{Node: "1"}},
 		}}},
 		{FenceEvent: &fencing.Event{ID: "x", Target: "node1", State: "success", Completed: time.Unix(1600000000, 0).UTC()}},
+		{Roll: &roll.Message{
+			Round: "4", Kind: roll.Report, Machine: "1", Position: 2, Holds: []hold.Hold{{Resource: "db:1", Role: hold.Promoted}},
+			Away: roll.Away{"2": {{Resource: "web"}}, "3": nil},
+		}},
+		{Invoke: &Invoke{To: 2, Claim: &roll.Claim{
+			Round: "4", Machine: "1", Hold: hold.Hold{Resource: "vm", Role: hold.Outgoing, Peer: "node2"}, Limit: roll.Unlimited, Peer: "2",
+		}}},
 		{Forget: &Forget{ID: "x", To: 1, Interval: 10 * time.Second, FailuresOnly: true}},
 	}
 }

@@ -194,9 +194,9 @@ func TestUpgradeInMaintenanceDisturbsNothing(t *testing.T) {
 			c.run(1, "crm_attribute -n maintenance-mode -v true")
 			c.awaitIdle(1)
 			before := c.read("witness.log")
-			tc.replace(c)
 			c.stop(4)
 			c.startRemoteFrom(tc.to)
+			tc.replace(c)
 			c.run(1, "crm_attribute -n maintenance-mode -D")
 			c.awaitOutput(1, "crm_mon -1", "RemoteOnline")
 			c.awaitIdle(1)
@@ -266,6 +266,34 @@ func TestUpgradeWithoutMaintenanceFencesNobody(t *testing.T) {
 	c.awaitUpgradeEnd(1, 2, 3)
 	c.awaitService(3)
 	checkWait(2*time.Second, "node3")
+}
+
+// The administrator leaves a remote node for last, without maintenance mode, and then follows the message.
+func TestUpgradeWithoutMaintenanceSparesRemoteNode(t *testing.T) {
+	c := variedCluster(t, releasePrograms(t))
+	defer c.logStatusAtEnd(1)
+	c.loadConfig(1, shortWaits)
+	for i, older := range []string{" and node2 and node3", " and node3", ""} {
+		c.stop(i + 1)
+		c.start(i + 1)
+		c.awaitUpgradeNotice(i+1, "the remote and guest nodes"+older)
+	}
+	before := c.read("witness.log")
+	c.pause(6 * time.Second)
+	c.run(1, "crm_attribute -n maintenance-mode -v true")
+	c.awaitUpgradeEnd(1, 2, 3)
+	c.stop(4)
+	c.startRemoteFrom(c.Bin)
+	c.run(1, "crm resource cleanup node4")
+	c.awaitIdle(1)
+	c.checkUndisturbed(before)
+	c.run(1, "crm_attribute -n maintenance-mode -D")
+	c.awaitOutput(1, "crm_mon -1", "RemoteOnline")
+	c.awaitText("state-b-node3", "0")
+	c.awaitIdle(1)
+	if log := c.read("witness.log"); c.fencings() > 0 || strings.Contains(log, "twice") {
+		t.Errorf("%d fencings, and these actions:\n%s", c.fencings(), log)
+	}
 }
 
 // The last older node fails during the upgrade.
@@ -437,8 +465,9 @@ func TestUpgradeKeepsDeletionByXPathConsistent(t *testing.T) {
 	for title, writer := range map[string]int{"write on the upgraded node": 1, "write on an older node": 3} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 3, "token: 3000")
+			c.startInOrder(old, old, old)
+			c.stop(1)
 			c.startFrom(present, 1)
-			c.startFrom(old, 2, 3)
 			c.awaitUpgradeNotice(1, "node2 and node3")
 			if writer == 3 {
 				c.Bin = old
