@@ -93,7 +93,8 @@ type Request struct {
 	// HeldOnly also affects [OpSync]. An OpSync request normally waits for replicas that have not joined yet,
 	// because those replicas might have writes that this node lacks. With HeldOnly, the request fails with CodeOld
 	// instead of waiting. In addition, the caller can set Data to <ring seq="N"/>. The request then fails unless
-	// the daemon has already seen the ring (the cluster membership) with sequence number N.
+	// the daemon has already seen the ring (the cluster membership) with sequence number N. A controller adds sole="true"
+	// if no other node can be running the cluster. Under two_node, the survivor accepts configuration changes only after that.
 	HeldOnly bool
 	// Base is the version of the CIB that the client read before it built an [OpModifyIfCurrent] request.
 	// Base.NumUpdates is ignored, so the request must not depend on the status section. Other operations ignore

@@ -287,7 +287,7 @@ func (b *Bus) viewLocked() messaging.QuorumView {
 	slices.SortFunc(v.Nodes, func(a, c messaging.Node) int { return cmp.Compare(a.ID, c.ID) })
 	v.Quorum = v.ExpectedVotes/2 + 1
 	if b.net.TwoNode {
-		v.Quorum = 1
+		v.Quorum, v.Flags = 1, []string{"2Node"}
 	}
 	v.Quorate = v.TotalVotes >= v.Quorum
 	return v

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/cib/trial"
 )
 
-// isolationGrace is how long after the start or a loss of quorum a change waits for the other nodes before it is
+// isolationGrace is how long after the start, or the loss of quorum or of the peer, a change waits before it is
 // refused. Scripts configure a cluster as soon as they have started its nodes.
 const isolationGrace = 10 * time.Second
 

@@ -52,6 +52,82 @@ func TestChangeWithoutQuorumNeedsForce(t *testing.T) {
 	})
 }
 
+// markOnline records that a node's controller has joined the cluster.
+func markOnline(t *testing.T, e *Engine, node int) {
+	t.Helper()
+	data := fmt.Appendf(nil, `<node_state id="%d" uname="node%[1]d" crmd="online" expected="member"/>`, node)
+	if _, err := e.Do(t.Context(), cib.Request{Op: cib.OpCreate, Section: "status", Data: data}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// reportFencing sends the request with which a controller reports that its peer is accounted for.
+func reportFencing(t *testing.T, e *Engine) {
+	t.Helper()
+	synctest.Wait()
+	st, err := e.cfg.Bus.Status(t.Context())
+	if err == nil {
+		data := fmt.Appendf(nil, `<ring seq="%d" sole="true"/>`, st.View.Ring.Seq)
+		_, err = e.Do(t.Context(), cib.Request{Op: cib.OpSync, Client: "crmd", HeldOnly: true, Data: data})
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+// splitPair starts a two_node cluster in which the controllers of the given nodes have joined, and splits it.
+func splitPair(t *testing.T, joined ...int) *blackoutCluster {
+	c := &blackoutCluster{t: t, net: cibtest.NewNet(), dirs: [3]string{t.TempDir(), t.TempDir()}}
+	c.net.TwoNode = true
+	c.start(0)
+	c.start(1)
+	c.must(create(t.Context(), c.engines[0], "both"))
+	for _, node := range joined {
+		markOnline(t, c.engines[0], node)
+	}
+	c.net.Split([]messaging.NodeID{1}, []messaging.NodeID{2})
+	synctest.Wait()
+	return c
+}
+
+func TestChangeOnOneOfTwoNodesWaitsForFencing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := splitPair(t, 1, 2)
+		winner, loser := c.engines[0], c.engines[1]
+		time.AfterFunc(isolationGrace/2, func() { reportFencing(t, winner) })
+		c.must(create(t.Context(), winner, "patient"))
+
+		err := create(t.Context(), loser, "unforced")
+		wantRefusal(t, loser, err, cib.CodeQuorum, "unforced")
+		if text := fmt.Sprint(err); !strings.Contains(text, "stonith_admin --confirm") || !strings.Contains(text, "--force") {
+			t.Errorf("the refusal names no remedy: %v", err)
+		}
+		begin := time.Now()
+		markOnline(t, loser, 3)
+		c.must(forceCreate(t.Context(), loser, "forced1"))
+		c.must(forceCreate(t.Context(), loser, "forced2"))
+		if waited := time.Since(begin); waited > time.Second {
+			t.Errorf("a change of the status and two forced changes took %v", waited)
+		}
+
+		c.net.Heal()
+		synctest.Wait()
+		c.must(create(t.Context(), loser, "reunited"))
+		if doc := text(t, loser); !strings.Contains(doc, "patient") {
+			t.Errorf("the acknowledged change is lost:\n%s", doc)
+		}
+	})
+}
+
+// The peer of a node without a controller has nothing to fence, and may have accepted changes since the split.
+func TestNodeThatHadNotJoinedRefusesChangesAfterFencingItsPeer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		late := splitPair(t, 1).engines[1]
+		reportFencing(t, late)
+		wantRefusal(t, late, create(t.Context(), late, "unforced"), cib.CodeQuorum, "unforced")
+	})
+}
+
 func TestOnlyTheSurvivorOfTwoNodesAcceptsChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := cibtest.NewNet()
@@ -67,16 +143,15 @@ func TestOnlyTheSurvivorOfTwoNodesAcceptsChanges(t *testing.T) {
 		c.start(1)
 		survivor := openFirst()
 		c.must(create(t.Context(), survivor, "both"))
+		markOnline(t, survivor, 1)
 		net.Kill(2)
 		c.must(c.engines[1].Close())
-		_, err := survivor.Do(t.Context(), cib.Request{
-			Op: cib.OpCreate, Section: "status", Data: []byte(`<node_state id="1" uname="node1" crmd="online" expected="member"/>`),
-		})
-		c.must(err)
+		reportFencing(t, survivor)
 		c.must(create(t.Context(), survivor, "survived"))
 
 		c.must(survivor.Close())
 		survivor = openFirst()
+		reportFencing(t, survivor)
 		c.must(create(t.Context(), survivor, "after-a-restart-of-the-daemon"))
 
 		c.must(survivor.Close())

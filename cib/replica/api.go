@@ -78,7 +78,8 @@ type Write struct {
 	ID   uint64
 	Req  cib.Request
 	Meta operation.Meta
-	// NeedsQuorum makes a configuration change fail if the node loses quorum before the change is applied.
+	// NeedsQuorum makes a configuration change fail if the node loses quorum before the change is applied. If the node
+	// keeps quorum but becomes isolated (see [Core.Isolation]), the answer waits until the isolation ends.
 	NeedsQuorum bool
 }
 

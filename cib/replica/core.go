@@ -152,6 +152,7 @@ type pendingWrite struct {
 	// acknowledged, the group must give it a write number ([stamp]) in the current term and store it again.
 	unconfirmed bool
 	quorate     bool // the write was accepted or applied with quorum, and must not be acknowledged without it
+	isUnforced  bool // see [Write.NeedsQuorum]
 	anyDisks    bool // see [cib.Request.AnyDisks]
 	ticks       int  // how long the write has waited since it was applied
 	result      cib.Result
@@ -243,7 +244,7 @@ func (c *Core) Step(ev Event) []Action {
 	case *Write:
 		c.submit(ev.ID, message{Kind: kindWrite, Req: (*sentRequest)(&ev.Req), Meta: &ev.Meta})
 		if o := c.ops[c.byID[ev.ID]]; o != nil {
-			o.quorate = ev.NeedsQuorum
+			o.quorate, o.isUnforced = ev.NeedsQuorum, ev.NeedsQuorum
 		}
 	case *SetAttr:
 		c.submitUpdate(ev.ID, ev.Up)

@@ -254,7 +254,7 @@ func (c *Core) onEnoughDisks(o *pendingWrite) (bool, error) {
 		return false, madeButUnsafe(cib.CodeTimeout, "but this partition has lost quorum, so the change may be lost when the cluster merges")
 	case !c.auth.established && len(c.auth.promises) == len(c.members):
 		return false, madeButUnsafe(cib.CodeError, tooFewDisks)
-	case o.unconfirmed:
+	case o.unconfirmed || o.isUnforced && o.effect >= repeatsConfig && !c.isComplete():
 		return false, nil
 	}
 	stored, failed := 1, 0

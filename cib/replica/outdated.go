@@ -47,6 +47,9 @@ type freshness struct {
 	// cleared together with hadAllWrites, but quorum alone does not set it: a node that starts alone may have quorum
 	// through two_node or a device. See [Core.learnCompleteness].
 	missedNothing bool
+	// The hasRival flag is set when a node of a two_node cluster loses its peer, which may still run and has quorum too. It is
+	// cleared when the peer's replica returns, or when the controller reports that the peer has been fenced or has left.
+	hasRival bool
 	// The companions field lists the nodes that have stayed in this node's ring, as far as this replica knows. The list
 	// covers the time since the latest call to [Core.checkCompanions].
 	companions []messaging.NodeID
@@ -152,7 +155,7 @@ func (c *Core) checkOutdatedTimeout() {
 // checkSync refuses a cib_sync request that has the HeldOnly flag if the document might lack acknowledged writes. (A
 // request without the flag would wait for the missing replicas to join.) The controller sets the flag because it cannot
 // afford to wait: the waiting request would block the controller's other writes. Only the replica that sent the request
-// calls checkSync.
+// calls checkSync. A request that passes can also end the isolation of a survivor (see [Core.learnOfFencing]).
 func (c *Core) checkSync(m *message) error {
 	if m.Kind != kindWrite || m.Req.Op != cib.OpSync || !m.Req.HeldOnly || !c.watchesRing {
 		return nil
@@ -160,6 +163,7 @@ func (c *Core) checkSync(m *message) error {
 	// The quorum view may arrive later than the group's events. Until it does, hadAllWrites describes an
 	// earlier ring and cannot be trusted.
 	if c.fresh.hadAllWrites && c.fresh.checkedIn >= max(c.ringID.Seq, askedRing(m.Req.Data)) {
+		c.learnOfFencing(m.Req.Data)
 		return nil
 	}
 	return &cib.Error{Code: cib.CodeOld, Msg: "Other nodes may have a newer configuration, and their cibd is not running"}

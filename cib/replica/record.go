@@ -45,11 +45,11 @@ func (t term) String() string { return fmt.Sprintf("%d.%d", t.Major, t.Minor) }
 
 // A stamp identifies the latest write that was made with quorum.
 type stamp struct {
-	Term  term   `codec:"t"`
-	Index uint64 `codec:"i,omitempty"` // counts the writes of Term
+	Term  term   `codec:"t" json:"term"`
+	Index uint64 `codec:"i,omitempty" json:"index"` // counts the writes of Term
 	// Weak counts the "weak" writes that followed the write numbered Index. A weak write belongs to no
 	// [term], because it was made while the ring had quorum but some of its nodes ran no replica.
-	Weak uint64 `codec:"w,omitempty"`
+	Weak uint64 `codec:"w,omitempty" json:"weak"`
 }
 
 // withoutMajority reports whether the write with this stamp may have been acknowledged by less than
@@ -105,6 +105,9 @@ type record struct {
 	// replica might have acknowledged real changes outside any term (see stamp.Weak), and the merge would discard those
 	// changes.
 	Repeated term `codec:"rp" json:"repeated,omitzero"`
+	// Assured is set while the document's latest writes were made on an isolated replica (see [Core.Isolation]), and holds the
+	// value that Written had before them. Such writes are forced, come from agents, or have not been acknowledged.
+	Assured *stamp `codec:"as,omitempty" json:"assured,omitempty"`
 	// The Wide field holds the latest "wide" [term]. A wide term is a minor term whose group included a majority of the
 	// nodes in Voters. Such a term falls short of a major term only because some members had new or wiped disks. The
 	// next major term is certain to have the acknowledged writes of a wide term. Other minor terms have no such
@@ -123,7 +126,7 @@ type record struct {
 	NextVoters []messaging.NodeID `codec:"nv,omitempty" json:"next_voters,omitempty"`
 	// Voter is set if this replica has stored the document during a major [term]. It is also set once the replica has
 	// accepted the proposal of a term with a new node list (see NextVoters), because the document is stored together
-	// with that proposal. Voter and Granted are the only fields that can differ between the members of a group.
+	// with that proposal. Only Voter, Assured and Granted can differ between the members of a group.
 	Voter bool `codec:"v,omitempty" json:"voter,omitempty"`
 	// AdminEpoch is the last admin_epoch that an administrator set explicitly, or 0. Erasing or upgrading
 	// the CIB also increments admin_epoch. Those increments are not recorded here, because they are not

@@ -43,7 +43,12 @@ func (w *simCluster) createResource(n *node) {
 	id := fmt.Sprintf("r%d-%d", n.id, n.next)
 	n.asked[n.next] = id
 	data := fmt.Appendf(nil, `<primitive id=%q class="lsb" type="x"/>`, id)
-	w.handle(n, &Write{ID: n.next, Req: cib.Request{Op: cib.OpCreate, Section: "resources", Data: data, AnyDisks: w.anyDisks}})
+	write := &Write{ID: n.next, Req: cib.Request{Op: cib.OpCreate, Section: "resources", Data: data, AnyDisks: w.anyDisks}}
+	if w.forced != nil {
+		w.forced[id] = n.core.Isolation() != ""
+		write.NeedsQuorum = !w.forced[id]
+	}
+	w.handle(n, write)
 }
 
 // runRandomSteps repeatedly picks a random node and lets it handle an event, a message or a disk
@@ -135,7 +140,7 @@ func runScenario(t testing.TB, seed uint64, s scenario, mutate func(*message)) *
 	w.quiet, w.lossy, w.noNodeList, w.mutate = true, true, s.noNodeList, mutate
 	w.checksDisks, w.anyDisks = !s.arbiter && !s.grow, s.anyDisks
 	if s.arbiter {
-		w.deviceVotes = 1
+		w.deviceVotes, w.forced = 1, map[string]bool{}
 		w.tieBreaker = func(part int) bool { return w.nodes[0].core != nil && w.part[1] == part }
 	}
 	for i, n := range w.nodes {
@@ -180,6 +185,7 @@ var scenarios = map[string]scenario{
 	"four bad disks":    {nodes: 4, badDisks: true},
 	"replaced machines": {nodes: 3, replace: true},
 	"quorum device":     {nodes: 2, arbiter: true},
+	"forced writes":     {nodes: 2, arbiter: true, conflicts: true},
 	"growing node list": {nodes: 5, grow: true},
 	"three, any disks":  {nodes: 3, badDisks: true, anyDisks: true},
 	"four, any disks":   {nodes: 4, badDisks: true, anyDisks: true},

@@ -86,6 +86,8 @@ type simCluster struct {
 	// disks.
 	checksDisks bool
 	unstored    []string // the writes that failed the checksDisks check
+	// If the forced map is not nil, a write on an isolated replica is forced and recorded here. A merge may discard it, but must save it.
+	forced map[string]bool
 }
 
 func newSimCluster(t testing.TB, seed uint64, n int) *simCluster {
@@ -343,7 +345,7 @@ func (w *simCluster) answered(n *node, a *Answer) {
 	}
 	if a.Err == nil && id != "" {
 		w.acked[id] = true
-		if w.hasQuorum(n) {
+		if w.hasQuorum(n) && !w.forced[id] {
 			w.safe[id] = true
 			w.checkDisks(id)
 		}

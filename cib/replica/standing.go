@@ -47,6 +47,7 @@ func (c *Core) onQuorumView(view messaging.QuorumView) {
 		}
 	}
 	report.NeedsDevice, report.view = needsDevice(view), view
+	c.noticeRival(&report)
 	c.ring = &report
 	c.trackContinuity(view)
 	c.lostQuorum = c.lostQuorum || !view.Quorate

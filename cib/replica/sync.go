@@ -166,7 +166,11 @@ func (c *Core) tryChoose() {
 		return
 	}
 	voters = c.withoutExcluded(voters)
-	ch := c.sync.states.restrictTo(voters).rank(voters)
+	candidates := c.sync.states.restrictTo(voters)
+	if c.negotiated.version >= versionAssured {
+		candidates.discountIsolatedWrites(voters)
+	}
+	ch := candidates.rank(voters)
 	c.sync.voters, c.sync.chosen, c.sync.ticks = voters, &ch, 0
 	if len(voters) == len(c.members) && c.allStatesEqual() {
 		c.adoptRecord(ch)

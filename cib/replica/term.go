@@ -231,12 +231,13 @@ func (c *Core) stampWrite(origin messaging.MemberID) {
 	c.record.countChange(c.group)
 	c.auth.stamped = c.writesInTerm(origin) || c.auth.established && c.auth.standing == standingMajority
 	c.auth.heldChange = c.auth.heldChange && !c.auth.stamped
-	written := &c.record.Written
-	switch {
-	case !c.auth.stamped:
-	case written.Term == c.auth.term:
+	if !c.auth.stamped {
+		return
+	}
+	c.noteAssurance()
+	if written := &c.record.Written; written.Term == c.auth.term {
 		written.Index++
-	default:
+	} else {
 		*written = stamp{Term: c.auth.term, Index: 1}
 	}
 }
@@ -253,6 +254,7 @@ func (c *Core) noteHeldChange() {
 // outdated, that merge would lose acknowledged writes. The method must therefore be called only if the write's sender
 // has all acknowledged writes. [Core.onConfirm] checks that condition.
 func (c *Core) stampWeak(isChange bool) {
+	c.noteAssurance()
 	written, latest := &c.record.Written, term{}
 	switch {
 	case len(c.auth.nodes) <= 2:

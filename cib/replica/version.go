@@ -20,6 +20,9 @@ const (
 	Newest protocol.Version = 6
 )
 
+// versionAssured is the first protocol version in which the ranking of documents uses record.Assured.
+const versionAssured protocol.Version = 6
+
 // supported returns the protocol versions that a member claims to support.
 func (s *statement) supported() protocol.Range {
 	version := func(n int) protocol.Version { return protocol.Version(min(max(n, 1), 255)) } //nolint:gosec // the value is clamped to the range of the type

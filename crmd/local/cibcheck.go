@@ -36,6 +36,7 @@ const (
 type cibCheck struct {
 	token   step.Token       // the request in flight, or 0
 	ring    messaging.RingID // the ring in which the latest request was sent
+	isSole  bool             // the latest request said that no other node can be running the cluster
 	settled bool             // a request was answered in the ring above, and the CIB has not been replaced since
 	delay   time.Duration    // the delay after the latest negative answer
 	retryAt time.Duration
@@ -44,19 +45,21 @@ type cibCheck struct {
 }
 
 // checkCIB asks the CIB daemon whether the CIB has every acknowledged write, unless the daemon has already confirmed
-// that in the current ring.
+// that in the current ring. It asks again when this node turns out to be the only one that runs the cluster, because the
+// survivor of two nodes accepts changes of the configuration only after that. Without fencing, there is nothing to wait for.
 func (l *Node) checkCIB() {
 	c := &l.cibCheck
 	if !l.hasQuorum() || l.DC != l.Member {
 		*c, l.CIBCheck = cibCheck{}, view.CIBCheck{}
 		return
 	}
-	if c.token == 0 && !l.Stale && (c.ring != l.Quorum.Ring || l.mayLackWrites() && l.Now.Mono >= c.retryAt) {
+	isSole := len(l.Members) == 1 && (l.Roll.IsOpen() || !l.UsesFencing())
+	if c.token == 0 && !l.Stale && (c.ring != l.Quorum.Ring || isSole && !c.isSole || l.mayLackWrites() && l.Now.Mono >= c.retryAt) {
 		if c.ring != l.Quorum.Ring {
 			c.settled, c.delay = false, 0
 		}
-		c.token, c.ring = l.NextToken(), l.Quorum.Ring
-		ring := fmt.Appendf(nil, `<ring seq="%d"/>`, c.ring.Seq) // The CIB daemon may not know of this ring yet.
+		c.token, c.ring, c.isSole = l.NextToken(), l.Quorum.Ring, isSole
+		ring := fmt.Appendf(nil, `<ring seq="%d" sole="%t"/>`, c.ring.Seq, isSole) // The CIB daemon may not know of this ring yet.
 		l.Emit(step.Write{Token: c.token, Req: cib.Request{Op: cib.OpSync, Client: "crmd", Data: ring}})
 	}
 	l.CIBCheck.Pending = !c.settled || c.ring != l.Quorum.Ring || c.passed && l.mayLackWrites()

@@ -60,6 +60,9 @@ func (w *world) submit(s *cibServer, req cib.Request, acknowledged func()) {
 	s.post(requestStream, func() {
 		isConfiguration := req.Section != "status"
 		isForced := isConfiguration && s.core.Isolation() != ""
+		if isForced {
+			w.logf(s.m, "the administrator forces a write: %s", s.core.Isolation())
+		}
 		s.write(req, isConfiguration && !isForced, func(_ cib.Result, err error) {
 			w.logf(s.m, "the administrator's write ends: %v", err)
 			if err == nil && !isForced {

@@ -17,8 +17,7 @@
 // # Scenarios
 //
 // [Run] runs a [Scenario], and [Shrink] reduces one that fails. [Generate] creates a scenario from a
-// seed. Written scenarios are the sections of testdata/SUBJECT.txtar, and those that still break a guarantee are in
-// testdata/unfixed.
+// seed. Written scenarios are the sections of testdata/SUBJECT.txtar.
 //
 //	cluster nodes=3 token=3s
 //	resource name=db kind=promotable demote=10s

@@ -20,23 +20,21 @@ import (
 
 var show = flag.Bool("show", false, "print the trace of each stored scenario that runs")
 
-// A storedScenario is one section of an archive in testdata or testdata/unfixed.
+// A storedScenario is one section of an archive in testdata.
 type storedScenario struct {
 	subject, name, text string
-	isUnfixed           bool
 }
 
 var storedScenarios = sync.OnceValues(func() ([]storedScenario, error) {
 	var list []storedScenario
-	fixed, _ := filepath.Glob("testdata/*.txtar")
-	unfixed, _ := filepath.Glob("testdata/unfixed/*.txtar")
-	for i, file := range slices.Concat(fixed, unfixed) {
+	files, _ := filepath.Glob("testdata/*.txtar")
+	for _, file := range files {
 		archive, err := txtar.ParseFile(file)
 		if err != nil {
 			return nil, err
 		}
 		for _, f := range archive.Files {
-			list = append(list, storedScenario{strings.TrimSuffix(filepath.Base(file), ".txtar"), f.Name, string(f.Data), i >= len(fixed)})
+			list = append(list, storedScenario{strings.TrimSuffix(filepath.Base(file), ".txtar"), f.Name, string(f.Data)})
 		}
 	}
 	return list, nil
@@ -72,17 +70,14 @@ func parse(t *testing.T, text string) Scenario {
 	return s
 }
 
-// forStored runs a subtest called SUBJECT/NAME for each fixed or for each unfixed scenario.
-func forStored(t *testing.T, isUnfixed bool, test func(t *testing.T, s Scenario, trace io.Writer)) {
+// forStored runs a subtest called SUBJECT/NAME for each stored scenario.
+func forStored(t *testing.T, test func(t *testing.T, s Scenario, trace io.Writer)) {
 	t.Helper()
 	list, err := storedScenarios()
 	if err != nil || len(list) == 0 {
 		t.Fatalf("no scenarios in testdata: %v", err)
 	}
 	for _, s := range list {
-		if s.isUnfixed != isUnfixed {
-			continue
-		}
 		t.Run(s.subject+"/"+s.name, func(t *testing.T) {
 			if *show {
 				test(t, parse(t, s.text), os.Stdout)
@@ -97,7 +92,7 @@ func forStored(t *testing.T, isUnfixed bool, test func(t *testing.T, s Scenario,
 // A scenario with tier=full runs only in the full tier. The argument "timings" lists seeds for the random delays, of
 // which the quick tier uses the last.
 func TestGuaranteesHoldInStoredScenarios(t *testing.T) {
-	forStored(t, false, func(t *testing.T, s Scenario, trace io.Writer) {
+	forStored(t, func(t *testing.T, s Scenario, trace io.Writer) {
 		cluster := s.cluster()
 		if cluster.has("tier") && !*show {
 			tier.RequireFull(t)
@@ -107,19 +102,6 @@ func TestGuaranteesHoldInStoredScenarios(t *testing.T) {
 				t.Errorf("timing %s: %v", timing, f)
 			}
 		}
-	})
-}
-
-// The scenarios in testdata/unfixed break a guarantee. This test checks that they still do, so that a fix is noticed.
-func TestUnfixedScenariosStillFail(t *testing.T) {
-	forStored(t, true, func(t *testing.T, s Scenario, trace io.Writer) {
-		for _, s := range withEachTiming(s) {
-			if f := Run(s, trace); f != nil && f.Checker != faultyScenario && f.Checker != "panic" {
-				t.Log(s[0], f)
-				return
-			}
-		}
-		t.Error("the scenario breaks no guarantee with any timing: move it out of testdata/unfixed")
 	})
 }
 
