@@ -21,6 +21,9 @@ import (
 type MoveOptions struct {
 	Until    time.Time // when the constraints expire; if it is zero, they last until they are cleared
 	Promoted bool      // the constraints apply only to the promoted role
+	// Temporary makes the constraints differ from those of an ordinary move or ban, so that the caller can tell whether another
+	// client has repeated the operation. They omit the default role, which has no effect.
+	Temporary bool
 
 	// The remaining options apply only to a move to a given node.
 
@@ -161,6 +164,8 @@ func (t Target) location(id, score string, o MoveOptions) Change {
 	c := location.Constraint{ID: id, Resource: subject, Node: t.Node.Name, Score: score, Role: "Started", Until: o.Until}
 	if o.Promoted {
 		c.Role = PromotedRole(t.CIB)
+	} else if o.Temporary {
+		c.Role = ""
 	}
 	if !o.Until.IsZero() {
 		change.reportf("Migration will take effect until: %s", c.End())
@@ -185,12 +190,13 @@ func PromotedRole(root *etree.Element) string {
 
 // checkConstraintID returns an error if the given ID belongs to another resource's location
 // constraint. Writing a new constraint with that ID would overwrite the other resource's
-// constraint.
+// constraint. A move may replace the preference of the resource's group or clone, which would conflict with it, but a ban of
+// the group or clone is never replaced.
 func (t Target) checkConstraintID(id string) error {
 	loc := document.ByID(document.Section(t.CIB, "constraints"), "rsc_location", id)
-	if loc == nil || !t.isForAnotherResource(loc) {
+	owner := document.Get(loc, "rsc")
+	if owner == "" || owner == t.Resource.XMLID() || strings.HasPrefix(id, location.PreferPrefix) && !t.isForAnotherResource(loc) {
 		return nil
 	}
-	owner := document.Get(loc, "rsc")
 	return refuse(IDTaken, owner, "the constraint %s belongs to the resource %s: rename or remove that constraint first", id, owner)
 }

@@ -124,3 +124,34 @@ func TestFailCountSelectsOneResourceAndOperation(t *testing.T) {
 		}
 	}
 }
+
+// A constraint keeps its ID when its resource is put into a group, and then applies to the group.
+func TestBanOfMemberDoesNotReplaceBanOfGroup(t *testing.T) {
+	grouped := strings.NewReplacer(
+		"<resources>", `<resources><group id="shop">`, "</resources>", "</group></resources>", `rsc="db"`, `rsc="shop"`)
+	target := selectDB(t, grouped.Replace(testCIB), "beta")
+	change, err := target.Ban(MoveOptions{})
+	if len(change.Written()) > 0 || err == nil || !strings.Contains(err.Error(), "belongs to the resource shop") {
+		t.Errorf("%d writes, error %v", len(change.Written()), err)
+	}
+}
+
+// An administrator stops the resource after the restart has read the CIB, and before it writes.
+func TestRestartKeepsSimultaneousStop(t *testing.T) {
+	const started = `<meta_attributes id="m"><nvpair id="role" name="target-role" value="Started"/></meta_attributes>`
+	for _, meta := range []string{"", started} {
+		target := selectDB(t, strings.Replace(testCIB, "</primitive>", meta+"</primitive>", 1), "")
+		plan, err := target.Restart()
+		stop, stopErr := target.Set(Attribute{Kind: Meta, Name: targetRole}, "Stopped")
+		if err != nil || stopErr != nil {
+			t.Fatal(err, stopErr)
+		}
+		root := mustApply(t, stop, target.CIB)
+		if next, err := plan.Stop.Apply(root); err == nil {
+			root = mustApply(t, plan.Resume, next)
+		}
+		if role := selectDB(t, string(document.Compact(root)), "").Resource.Meta[targetRole]; role != "Stopped" {
+			t.Errorf("with the meta attributes %q, the target role is %q after the restart", meta, role)
+		}
+	}
+}

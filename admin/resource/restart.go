@@ -19,7 +19,7 @@ import (
 // true, and applies Resume. It must apply Resume even if the wait fails, or the resource would stay stopped.
 type Restart struct {
 	// Resume[i] reverts Stop[i]. A write in Resume fails with [cib.CodeNoSuch] or has no effect if another client has
-	// changed the value in the meantime. The other client's value then stays.
+	// changed the value in the meantime. The other client's value then stays. A write in Stop fails in the same way.
 	Stop, Resume Change
 
 	id     string
@@ -124,22 +124,28 @@ func (t Target) restartAll(top *status.Resource) (Restart, error) {
 		if stops(own) || r != top && (configured == "" || stops(configured)) {
 			continue
 		}
-		restore := &cib.Request{
-			Op: cib.OpDelete,
-			XPath: "/cib/configuration/resources//meta_attributes/nvpair[@id=" + xpath.Literal(p.id) + "]" +
-				"[@value=" + xpath.Literal(attrs.StoppedForRestart) + "]",
-		}
-		if own != "" {
-			restore.Op, restore.Data = cib.OpReplace, document.Compact(p.existing)
+		if p.existing == nil { // With the usual ID, the write would replace a value that another client has just created.
+			p.id = attrs.UnusedID(t.CIB, p.id+"-restart")
 		}
 		stop := e.update(p)
 		stop.Report = ""
+		restore := &cib.Request{Op: cib.OpDelete, XPath: pathIfValue(p.id, attrs.StoppedForRestart)}
+		if own != "" {
+			stopped := document.New("nvpair", "id", p.id, "value", attrs.StoppedForRestart)
+			stop.Write = &cib.Request{Op: cib.OpModify, XPath: pathIfValue(p.id, own), Data: document.Compact(stopped)}
+			restore.Op, restore.Data = cib.OpReplace, document.Compact(p.existing)
+		}
 		plan.Stop, plan.Resume = append(plan.Stop, stop), append(plan.Resume, Step{Write: restore})
 	}
 	if len(plan.Stop) == 0 {
 		return Restart{}, refuse(Stopping, t.Name, "%s is already being stopped or restarted and so cannot be restarted", top.ID)
 	}
 	return plan, nil
+}
+
+// pathIfValue returns an XPath expression that selects a meta attribute as long as the attribute has the given value.
+func pathIfValue(id, value string) string {
+	return "/cib/configuration/resources//meta_attributes/nvpair[@id=" + xpath.Literal(id) + "][@value=" + xpath.Literal(value) + "]"
 }
 
 // restartOn plans a restart of a clone or bundle on one node, which bans the resource from the node and later lifts

@@ -121,14 +121,17 @@ func (c Cluster) Restart(ctx context.Context, name string, plan resource.Restart
 	attempted := 0
 	for err == nil && attempted < len(plan.Stop) {
 		err = c.writeUninterruptibly(ctx, plan.Stop[attempted])
+		if isMissing(err) {
+			err = fmt.Errorf("%s was not restarted, because another command has just changed its target-role or deleted it", name)
+			break
+		}
 		attempted++
 	}
 	if err == nil {
 		err = c.awaitTask(ctx, name, "stop", plan.HasStopped)
 	}
 	for _, s := range plan.Resume[:attempted] {
-		failure := c.writeUninterruptibly(ctx, s)
-		if refusal, ok := errors.AsType[*cib.Error](failure); !ok || refusal.Code != cib.CodeNoSuch {
+		if failure := c.writeUninterruptibly(ctx, s); !isMissing(failure) {
 			err = errors.Join(err, failure)
 		}
 	}
@@ -136,6 +139,12 @@ func (c Cluster) Restart(ctx context.Context, name string, plan resource.Restart
 		return err
 	}
 	return c.awaitTask(ctx, name, "start", plan.HasStarted)
+}
+
+// isMissing reports whether a write has failed because the CIB lacks the element that it expects.
+func isMissing(err error) bool {
+	refusal, ok := errors.AsType[*cib.Error](err)
+	return ok && refusal.Code == cib.CodeNoSuch
 }
 
 // writeUninterruptibly completes a step of a restart, even if the user presses Ctrl-C. If the write that stops the

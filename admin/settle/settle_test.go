@@ -14,6 +14,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/resource"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd"
@@ -72,6 +73,18 @@ func TestRestartEndsWhenTheClusterHasGivenUp(t *testing.T) {
 				t.Errorf("%+v: got %v", tt, err)
 			}
 		})
+	}
+}
+
+func TestRestartIsCanceledIfTargetRoleHasChanged(t *testing.T) {
+	writes := 0
+	c := Cluster{Write: func(context.Context, resource.Step) error {
+		writes++
+		return &cib.Error{Code: cib.CodeNoSuch}
+	}}
+	err := c.Restart(t.Context(), "db", resource.Restart{Stop: resource.Change{{}}, Resume: resource.Change{{}}})
+	if writes != 1 || !strings.Contains(fmt.Sprint(err), "db was not restarted") {
+		t.Errorf("%d writes, error %v", writes, err)
 	}
 }
 

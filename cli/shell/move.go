@@ -40,7 +40,7 @@ func moveResource(ban bool) handler {
 		if _, err := before.Resources([]string{id}); err != nil {
 			return err
 		}
-		o := resource.MoveOptions{BanSource: force || sh.force, AllowCurrent: force || sh.force}
+		o := resource.MoveOptions{BanSource: force || sh.force, AllowCurrent: force || sh.force, Temporary: once}
 		if t.Node, o.Until, err = nodeAndLifetime(t.Cluster, args, time.Now()); err != nil {
 			return err
 		}

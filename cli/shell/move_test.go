@@ -37,6 +37,7 @@ func TestTemporaryMoveKeepsConstraintsOfOtherClients(t *testing.T) {
 		{[]string{"status", "web"}, ""},
 		{[]string{"ban", "web", "alpha"}, "cli-ban-web-on-alpha"},
 		{[]string{"move", "web", "beta", "PT1H", "force"}, "cli-prefer-web"},
+		{[]string{"move", "web", "beta", "force"}, "cli-prefer-web"},
 	} {
 		d := newFixture(t)
 		d.runSecondShell("", "-F", "configure", "primitive", "web", "ocf:test:svc", "meta", "target-role=Stopped")
