@@ -64,7 +64,7 @@ func TestInterruptedRestartDoesNotLeaveResourceStopped(t *testing.T) {
 		if document.Get(root, "epoch") != "3" {
 			t.Errorf("%s: epoch %s, want a change and its undoing", name, document.Get(root, "epoch"))
 		}
-		if document.ByID(root, "nvpair", "box-meta_attributes-target-role") != nil ||
+		if document.ByID(root, "nvpair", "box-meta_attributes-target-role-restart") != nil ||
 			document.ByID(root, "rsc_location", "cli-ban-box-on-alpha-restart") != nil {
 			t.Errorf("%s: the bundle stays stopped:\n%s", name, document.Format(root))
 		}
