@@ -354,9 +354,13 @@ func (r *Runner) FenceTargetRejected(ev step.FenceTargetRejected) {
 }
 
 func (r *Runner) endStep(j *job) {
+	wasRestore := j.steps[0].Restores
 	j.hasActed = j.hasActed || !j.steps[0].Device.IsHeuristic()
 	if j.steps = j.steps[1:]; len(j.steps) > 0 {
 		j.dueAt = r.Now.Mono + r.delayOf(j)
+		if n := r.Peers.ByName(j.Job.Target); n != nil && j.steps[0].Restores && !wasRestore {
+			j.stay, j.returnedIn, j.Process = n.JoinedRing, 0, n.Process // All outlets are off, so no boot until now has survived.
+		}
 		if j.Job.Action == "on" { // The other nodes wait for one device if this node is lost.
 			j.isHeard = false
 			r.announce(j)

@@ -61,6 +61,8 @@ func (g *Guard) Configured() {
 		status.HasUnmanagingSetting(g.Root)
 	g.hadUnmanaged = g.hadUnmanaged || g.mayHaveUnmanaged()
 	g.watchdog.isExempt = !UsesWatchdog(g.Cluster, g.Cfg.Name)
+	// After a cold start in maintenance, an administrator may start services on a node without its stack, and nothing would reset it.
+	g.Terms.SetVolatile(g.Options.Bool("maintenance-mode"))
 	g.configureSBD()
 	g.CheckLease()
 	if !g.isTicking {
@@ -112,7 +114,6 @@ func (g *Guard) Proceed() {
 	if g.Roll.IsSpoiled() && !g.IsLeaving && g.MayBeTrusted() {
 		g.Roll.Restart()
 	}
-	g.forgetUnseenNodes()
 	g.offerTerms()
 	why := ""
 	// The status already shows that the whole partition lacks quorum.

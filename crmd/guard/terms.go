@@ -106,19 +106,6 @@ func (g *Guard) offerTerms() {
 	}
 }
 
-// forgetUnseenNodes drops the terms of the nodes that are missing after a cold start in maintenance mode. An administrator may
-// start services on those nodes without the cluster stack, and nothing would then reset them.
-func (g *Guard) forgetUnseenNodes() {
-	if !g.Roll.HasAllReports() || !g.Options.Bool("maintenance-mode") {
-		return
-	}
-	for _, n := range g.Peers.All() {
-		if !n.Seen && !g.Roll.IsAccountedFor(view.Machine(n)) {
-			g.Terms.Forget(strings.ToLower(n.Name))
-		}
-	}
-}
-
 // Detach makes this node give up its terms, because the controller is about to exit and leave resources running.
 func (g *Guard) Detach(isDetaching bool) { g.isDetaching = isDetaching }
 

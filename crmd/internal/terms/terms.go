@@ -82,6 +82,7 @@ type Book struct {
 	afterSave           []Message // wait for the next write
 	afterSaving         []Message // wait for the write in progress
 	hasForgotten        bool
+	isVolatile          bool
 	out                 Output
 }
 
@@ -159,8 +160,11 @@ func (b *Book) Deliver(from string, m Message) {
 	}
 }
 
-// Forget erases the terms of one node, which is always safe.
-func (b *Book) Forget(node string) { b.set(b.file.Heard, node, Terms{}) }
+// SetVolatile says whether the terms of other nodes are kept off the disk, so that a restart erases them. That is always safe.
+func (b *Book) SetVolatile(isVolatile bool) {
+	b.isUnsaved = b.isUnsaved || isVolatile != b.isVolatile && len(b.file.Heard) > 0
+	b.isVolatile = isVolatile
+}
 
 // ForgetAll erases the terms of all other nodes, so that they can weaken them while this node is away.
 func (b *Book) ForgetAll() {
@@ -212,6 +216,9 @@ func (b *Book) Take() Output {
 	out := b.out
 	if b.isUnsaved && !b.isSaving && !b.hasFailed {
 		out.Save = &File{Heard: maps.Clone(b.file.Heard), Told: maps.Clone(b.file.Told), IsComplete: b.file.IsComplete}
+		if b.isVolatile {
+			out.Save.Heard = nil
+		}
 		b.isUnsaved, b.isSaving, b.afterSaving, b.afterSave = false, true, b.afterSave, nil
 	}
 	b.out = Output{}
