@@ -47,9 +47,9 @@ func (r *Runner) checkTerms(j *job) error {
 		case why != "" || n == nil || d.Agent != fencing.WatchdogAgent && !fencing.SendsPills(d.Agent):
 		case j.Job.Action == "on":
 			why = "watchdog fencing cannot unfence a node"
-		case n.HasExited && !j.Job.IsPlanned():
+		case !j.Job.IsPlanned() && (n.HasExited || j.Phase == fencing.Waiting && r.Roll.IsDown(view.Machine(n))):
 			// The terms hold only while the node has resources, but a client may need a real reset.
-			why = n.Name + " has stopped its cluster stack, so it will not reset itself; switch it off, and run stonith_admin --confirm " + n.Name
+			why = n.Name + " does not run its cluster stack, so it will not reset itself; switch it off, and run stonith_admin --confirm " + n.Name
 		case !n.Ring && !r.Quorum.Quorate && !r.Terms.Of(strings.ToLower(n.Name)).Rivals && j.Phase == fencing.Waiting:
 			why = r.Cfg.Name + " has no quorum, so it cannot rely on " + n.Name + " to reset itself: " +
 				"restore quorum, or switch that node off and confirm that it is down with stonith_admin --confirm"

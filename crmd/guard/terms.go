@@ -129,18 +129,21 @@ func (g *Guard) MayDepart() bool {
 // Depart fills in what becomes of the watchdog and the SBD watcher when the controller exits. They stay in force if this node
 // leaves resources running while it still owes terms.
 func (g *Guard) Depart(exit *step.LeaveGroup) {
+	// A service that was started by hand is no hold. The absent nodes do not hear this node leave, and fence it later. No pill counts
+	// then, because a detached node frees its SBD slot.
+	exit.Detached = g.isDetaching || g.hadUnmanaged && !g.Roll.IsOpen()
 	var owed terms.Terms
 	if g.isDetaching {
 		owed = g.owed()
+	} else if exit.Detached && g.watchdog.armed > 0 {
+		owed.Watchdog = g.owed().Watchdog
 	}
 	if owed != (terms.Terms{}) {
-		g.Log(step.Error, "the watchdog stays armed and will reset this machine, because resources are still active here and "+
+		g.Log(step.Error, "the watchdog stays armed and will reset this machine, because resources may be active here and "+
 			"other nodes still rely on it", "absent", strings.Join(g.Creditors(), " "))
 	}
 	exit.Disarm = owed.Watchdog == 0 && g.releaseWatchdog()
 	exit.KeepSBD = owed.SBD
-	// A node that no longer reads its SBD slot frees the slot, so that no pill counts for a service that was started by hand.
-	exit.Detached = g.isDetaching || g.hadUnmanaged && !g.Roll.IsOpen()
 }
 
 // isOutlived reports whether the nodes that are not stopping will keep quorum, with the votes of a quorum device if there is one.
