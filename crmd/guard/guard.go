@@ -39,11 +39,14 @@ type Guard struct {
 	// hadUnmanaged is set if a resource has been unmanaged since the DC was last idle. An administrator may then have started a
 	// service here that no probe has found.
 	hadUnmanaged bool
-	probedFor    *cib.Version // the last configuration for which this node has been probed, or nil
-	wasLeased    bool         // the lease was valid at the previous event
-	isDetaching  bool         // the controller is about to exit and leave resources running
-	termsRound   int          // the value of [view.Cluster.Rounds] for which the terms' members were set
-	notice       view.Notice
+	// isProbed is set if the DC has been idle since this node joined, and since the configuration last changed. A change without quorum
+	// is ignored, because the nodes that might fence this one know nothing of it.
+	isProbed    bool
+	probedFor   cib.Version
+	wasLeased   bool // the lease was valid at the previous event
+	isDetaching bool // the controller is about to exit and leave resources running
+	termsRound  int  // the value of [view.Cluster.Rounds] for which the terms' members were set
+	notice      view.Notice
 }
 
 // New returns the guard of a controller that has just started.
@@ -56,6 +59,7 @@ func New(c *view.Cluster) *Guard {
 // Configured handles a possible change of the configuration.
 func (g *Guard) Configured() {
 	g.isConfigured = true
+	g.isProbed = g.isProbed && (!g.Quorum.Quorate || g.probedFor.Compare(g.Epoch()) >= 0)
 	g.usesStorage = g.UsesFencing() && g.MentionsUnfencing
 	g.hasUnmanagingSetting = g.Options.Bool("maintenance-mode") || !g.Options.Bool("stop-orphan-resources") ||
 		status.HasUnmanagingSetting(g.Root)
@@ -80,7 +84,8 @@ func (g *Guard) mayHaveUnmanaged() bool {
 // DCIdle handles the announcement that the DC is idle, which means that all probes for its configuration have ended.
 func (g *Guard) DCIdle(epoch cib.Version) {
 	if g.HasCurrentQuorum() && !g.Stale {
-		g.hadUnmanaged, g.probedFor = g.mayHaveUnmanaged(), &epoch
+		g.hadUnmanaged = g.mayHaveUnmanaged()
+		g.probedFor, g.isProbed = epoch, epoch.Compare(g.Epoch()) >= 0
 	}
 }
 
@@ -143,5 +148,5 @@ func (g *Guard) WhyUnprotected() string {
 
 // mayRunServices reports whether anything may be active on this node, including a service that no probe has found yet.
 func (g *Guard) mayRunServices() bool {
-	return g.HoldsAnything() || g.hadUnmanaged || g.probedFor == nil || g.probedFor.Compare(g.Epoch()) < 0
+	return g.HoldsAnything() || g.hadUnmanaged || !g.isProbed
 }
