@@ -537,7 +537,23 @@ func TestUpgradeWithWatchdogsCausesNoReset(t *testing.T) {
 // This test does the same with SBD. It then isolates the node of the service, which must get a poison pill.
 func TestUpgradeWithSBDCausesNoReset(t *testing.T) {
 	present, old := fakeWatchdogPrograms(t), olderFakeWatchdogPrograms(t)
-	c := newSBDCluster(t, old, 3, []string{"disk"})
+	c := &sbdCluster{newCluster(t, 3), []string{"disk"}} // newSBDCluster waits for a file that the older release does not write.
+	c.Bin = old
+	c.write("disk", 0o600, strings.Repeat("\x00", 1<<20))
+	c.run(1, "sbd -d "+c.path("disk")+" create")
+	for n := 1; n <= 3; n++ {
+		c.attachDisk(n, "disk")
+		c.write(name(n)+"/usr/sbin/fence_quorate_sbd", 0o755, "#!/bin/sh\nexec "+old+"/quorate ocf fence_quorate_sbd \"$@\"\n")
+		c.setSlotName(n, name(n))
+		c.boot(n)
+	}
+	c.awaitOnline(1, 2, 3)
+	c.loadConfig(1, fmt.Sprintf("property stonith-timeout=%v\nprimitive sbd stonith:fence_quorate_sbd\n", shortFencingTimeout)+
+		service+preferNode3)
+	c.awaitService(3)
+	for n := 1; n <= 3; n++ {
+		c.awaitOutput(1, "crm_attribute -G -q -n self-fence-sbd -N "+name(n), "true")
+	}
 	defer c.logStatusAtEnd(1)
 	c.run(1, "crm_attribute -n maintenance-mode -v true")
 	c.awaitIdle(1)
