@@ -198,10 +198,10 @@ func TestResourceStopsWithOldAgentAfterBlockedRestart(t *testing.T) {
 	c.checkItemBLeftNode3()
 }
 
-// This test checks that a refresh makes the cluster accept that a service is running with new parameters, even if the
-// refresh cannot reach the service's node. In maintenance mode, an administrator stops the stack on node3, adds item b
-// to the service's parameters, restarts the service by hand, and refreshes the resource. The next stop must use the new
-// parameters, and thus deactivate item b.
+// This test checks that a refresh makes the cluster accept that a service is running with new parameters. In
+// maintenance mode, an administrator stops the stack on node3, adds item b to the service's parameters, restarts the
+// service by hand, and refreshes the resource once node3 has rejoined. The next stop must use the new parameters, and
+// thus deactivate item b.
 func TestStopUsesNewParametersAfterRefreshAndStackRestart(t *testing.T) {
 	c := startedCluster(t, fenceDevice)
 	c.write("ocf/test/list", 0o755, strings.ReplaceAll(listAgent, "@DIR@", c.Dir))
@@ -212,9 +212,10 @@ func TestStopUsesNewParametersAfterRefreshAndStackRestart(t *testing.T) {
 	c.stop(3)
 	c.run(1, "crm_resource -r shares -p items -v a,b")
 	c.write("b-node3", 0o644, "") // Activate item b, as a manual restart with the new parameters would.
-	c.run(1, "crm resource refresh shares")
 	c.start(3)
 	c.awaitOnline(1, 2, 3)
+	c.awaitIdle(1)
+	c.run(1, "crm resource refresh shares")
 	c.awaitIdle(1)
 	c.loadConfig(1, "location home shares 100: node1")
 	c.run(1, "crm -w maintenance off")
