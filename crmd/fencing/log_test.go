@@ -78,10 +78,10 @@ func TestOnlyTheClustersOwnFailuresDelayAFencing(t *testing.T) {
 // The agent of a lost runner may still switch the target on, so a fencing has to wait for it.
 func TestPowerOnIsRememberedAfterItsRunnerIsLost(t *testing.T) {
 	l := NewLog()
-	job := Job{Request: Request{ID: "a", Target: "N", Action: "on", Timeout: time.Minute}, Devices: []string{"x", "y"}}
+	job := Job{ID: "a", Target: "N", Action: "on", Timeout: time.Minute, Devices: []string{"x", "y"}}
 	l.Note(time.Second, Status{Job: job, Phase: Running})
 	l.ForgetJobs()
-	if got, want := l.SwitchedOnBy("n"), 2*time.Minute+time.Second; got != want || len(l.Jobs()) > 0 {
+	if got, want := l.SwitchedOnBy("n"), time.Minute+time.Second; got != want || len(l.Jobs()) > 0 {
 		t.Errorf("the action ends by %v, want %v; the jobs are %v", got, want, l.Jobs())
 	}
 	l.Record(0, job.Event(StateSuccess))

@@ -133,7 +133,7 @@ func (s State) ImpliedHolds(kernel string) []hold.Hold {
 	if s.Version >= holdsVersion {
 		// Each activation has stored its holds. A failed resource may have lost its holds rightly, as with on-fail=ignore.
 		isDoubtful := func(i lrmd.Instance) bool { return i.Failed || !i.Known() }
-		s = State{Saved: queue.Saved{Instances: slices.DeleteFunc(slices.Clone(s.Instances), isDoubtful)}}
+		s = State{Instances: slices.DeleteFunc(slices.Clone(s.Instances), isDoubtful)}
 	}
 	var ledger hold.Ledger
 	for _, i := range s.WithoutResults().Instances {

@@ -48,7 +48,10 @@ func TestHoldsAreStoredUntilTheNextBoot(t *testing.T) {
 
 func TestJournalsImplyHolds(t *testing.T) {
 	agent := lrmd.Agent{Class: "ocf", Type: "T"}
-	s := State{Version: 2, Kernel: "boot", Saved: queue.Saved{
+	s := State{
+		Version: 2,
+
+		Kernel: "boot",
 		Strays: []string{"stray"},
 		Once:   []queue.Pending{{Op: op("starting", "start", 0)}},
 		Instances: []lrmd.Instance{
@@ -58,7 +61,7 @@ func TestJournalsImplyHolds(t *testing.T) {
 			{Resource: "failed-probe", Failed: true},
 			{Resource: "failed-stop", Agent: agent, Failed: true},
 		},
-	}}
+	}
 	want := []hold.Hold{
 		{Resource: "db"}, {Resource: "db", Role: hold.Promoted}, {Resource: "failed-stop"}, {Resource: "starting"}, {Resource: "stray"},
 	}

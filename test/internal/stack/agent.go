@@ -409,9 +409,9 @@ func (r *agentRun) migrateService(source, target *machine) lrmd.ExitCode {
 	}
 	delete(source.services, s.name)
 	if r.began > target.storage.cutOffAt { // Nothing can stop a migration that was under way when its target was cut off.
- r.w.checkDisks(target, s.name)
-}
-r.w.checkArrival(target, s)
+		r.w.checkDisks(target, s.name)
+	}
+	r.w.checkArrival(target, s)
 	s.startedAt = r.w.now
 	s.arriving = target != r.m || r.op.Params["size"] != s.size
 	target.services[s.name] = s

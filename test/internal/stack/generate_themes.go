@@ -32,7 +32,7 @@ const (
 	everydayVerbs = changeVerbs + " move disable set refresh cleanup"
 )
 
-func themes() []theme {
+func themes() []theme { //nolint:funlen // a table
 	return []theme{
 		{
 			name: "anything", weight: 12, features: "- - slow",

@@ -313,7 +313,6 @@ func TestFinishedMigrationStaysFinishedAfterProbe(t *testing.T) {
 		remoteCase{"control with a refresh", text + move + "refresh node=far after=5s\ncold-start orderly=yes after=5s\n" + crash},
 		remoteCase{"second restart", text + move + "cold-start orderly=yes after=10s\n" + crash},
 		remoteCase{"later power failure", text + "cold-start after=100s\nwrite after=60s"})
-
 }
 
 // noDiscoveryOnFar returns a CIB edit that sets resource-discovery=never for a resource on the
