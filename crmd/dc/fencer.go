@@ -109,7 +109,8 @@ func (f *fencer) findEquivalent(req fencing.Request) string {
 			continue
 		}
 		n := f.Peers.ByName(req.Target)
-		isLate := o.job != nil && (o.job.Phase == fencing.Acted || o.job.Phase == fencing.Running && len(o.job.Job.Devices) > 1) || n != nil && n.EnteredAt > o.requestedAt
+		hasActed := o.job != nil && (o.job.Phase == fencing.Acted || o.job.Phase == fencing.Running && len(o.job.Job.Devices) > 1)
+		isLate := hasActed || n != nil && n.EnteredAt > o.requestedAt
 		if req.Action != "on" && o.recall == "" && (req.IsPlanned() && o.Action != "on" || req.Action == o.Action && !isLate) {
 			return cmp.Or(o.shares, o.ID)
 		}

@@ -28,7 +28,8 @@ func New(c *view.Cluster, g *guard.Guard) *Devices {
 	r := &Runner{Cluster: c, guard: g, keys: k, inquiry: q}
 	q.useOfDevices = r.useOfDevices
 	// The node may have been cut off before this controller started.
-	return &Devices{Runner: r, Access: &Access{Cluster: c, inDoubt: true}, Checker: &Checker{Cluster: c, keys: k, inquiry: q}, Inquiry: q, keys: k}
+	a := &Access{Cluster: c, inDoubt: true}
+	return &Devices{Runner: r, Access: a, Checker: &Checker{Cluster: c, keys: k, inquiry: q}, Inquiry: q, keys: k}
 }
 
 // Configured handles a possible change of the configuration.

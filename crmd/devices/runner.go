@@ -250,7 +250,8 @@ func (r *Runner) whyUnneeded(j *job) string {
 		return j.recall
 	case !r.IsConnected():
 		return r.Cfg.Name + " has lost its messaging daemon, and cannot tell whether fencing is still needed"
-	case req.IsPlanned() && n != nil && n.Online() && n.Member != req.Member && !r.IsCrashLooping(n) && !(j.UsesWatchdog && n.HasRebootedSince(req.BootID)):
+	case req.IsPlanned() && n != nil && n.Online() && n.Member != req.Member && !r.IsCrashLooping(n) &&
+		!(j.UsesWatchdog && n.HasRebootedSince(req.BootID)):
 		return req.Target + " is a member of the cluster again"
 
 	case req.IsPlanned() && n != nil && r.Roll.IsDown(view.Machine(n)) && !req.IsPending:

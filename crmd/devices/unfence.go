@@ -38,7 +38,8 @@ func (r *Runner) whyNotSwitchOn(j *job) string {
 // oldCopyOn returns a resource on the named node that requires unfencing, or "".
 func (r *Runner) oldCopyOn(name string) string {
 	for _, h := range r.Roll.Holds(r.MachineNamed(name)) {
-		if conf := r.Configuration().FindResource(status.StripInstance(h.Resource), status.MatchBasename); conf == nil || conf.Is(status.NeedsUnfencing) {
+		conf := r.Configuration().FindResource(status.StripInstance(h.Resource), status.MatchBasename)
+		if conf == nil || conf.Is(status.NeedsUnfencing) {
 			return h.Resource
 		}
 	}

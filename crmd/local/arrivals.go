@@ -188,7 +188,8 @@ func (l *Node) cancelMigrationsToAbsentNodes() {
 	for _, m := range l.machines() {
 		for _, key := range slices.Sorted(maps.Keys(m.unfinishedOps)) {
 			op := m.unfinishedOps[key]
-			if n := l.Peers.ByName(op.Params["CRM_meta_migrate_target"]); op.Action == "migrate_to" && n != nil && n.Member == (messaging.MemberID{}) {
+			n := l.Peers.ByName(op.Params["CRM_meta_migrate_target"])
+			if op.Action == "migrate_to" && n != nil && n.Member == (messaging.MemberID{}) {
 				m.cancelOp(op.Resource, op.Action, 0, func(error, int) {})
 			}
 		}

@@ -43,13 +43,6 @@ func (c *controller) noteLog(a step.Log) {
 		w.promise.noteLogged(placement{m: w.machine(name)})
 	case a.Msg == "cannot manage resources; asking for this node to be fenced":
 		w.promise.noteLogged(placement{m: c.m})
-	case a.Msg == "stopping a resource because its start was interrupted":
-		name, _ := a.Attrs[3].(string)
-		for _, m := range w.machines {
-			if m.managingNode() == c.m && w.cfg.resource(name) != nil {
-				w.promise.noteLogged(placement{m, w.cfg.resource(name)})
-			}
-		}
 	case a.Level == step.Info:
 		if m := plannedStopText.FindStringSubmatch(a.Msg); m != nil && said.hasPlanCause && w.cfg.resource(m[1]) != nil {
 			w.promise.noteLogged(placement{w.machine(m[2]), w.cfg.resource(m[1])})
