@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/internal/roll"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
@@ -40,8 +39,7 @@ type claims struct {
 	unpacked    *unpacked
 
 	refused map[claimKey]*refusal
-	// fenceAt holds when to fence each absent machine whose holds are in the way.
-	fenceAt map[roll.Machine]time.Duration
+
 	hasNews bool // the table or the configuration has changed since the last call of proceed
 	// hasUnplannedNews is set if the table has changed since the latest scheduler run began.
 	hasUnplannedNews bool
@@ -237,7 +235,6 @@ func (c *claims) proceed() {
 			t.schedule(key.hold.Resource + " may be activated now")
 		}
 	}
-	c.fenceHolders()
 	if t.isIdle() && c.hasUnplannedNews && !t.writer.isWriting() {
 		if c.hasUnplannedNews = false; len(c.unseenHolds(c.Root)) > 0 || c.states.syncAbsentRemotes() {
 			t.schedule("the status section lacks what a node may be running")
@@ -246,38 +243,6 @@ func (c *claims) proceed() {
 			clear(c.refused)
 		}
 	}
-}
-
-// fenceHolders fences the absent machines that keep a claim refused. The scheduler does not, because the status section shows
-// nothing on them.
-func (c *claims) fenceHolders() {
-	former := c.fenceAt
-	c.fenceAt = nil
-	for _, r := range c.refused { // any order
-		if held, isHeld := errors.AsType[*roll.HeldError](r.why); isHeld && c.needsFencing(held.By[0]) {
-			if c.fenceAt == nil {
-				c.fenceAt = map[roll.Machine]time.Duration{}
-			}
-			c.fenceAt[held.By[0]] = cmp.Or(former[held.By[0]], c.Now.Mono+showBlockAfter)
-		}
-	}
-	for _, m := range slices.Sorted(maps.Keys(c.fenceAt)) {
-		if f := c.transitions.fencer; c.Now.Mono >= c.fenceAt[m] && !f.takesDown(c.NameOf(m)) {
-			c.fenceAt[m] = c.Now.Mono + time.Minute
-			c.Log(step.Warn, "fencing an absent node that may be running a resource which has to start elsewhere", "target", c.NameOf(m))
-			f.onRequest(fencing.Request{
-				ID: c.Cfg.NewID(), Target: c.NameOf(m), Action: c.Options.Text("stonith-action"), Client: "roll-call", Origin: c.Cfg.Name,
-			})
-			f.proceed()
-		}
-		c.Emit(step.SetTimer{Name: timerHolders, At: c.Now.Mono + time.Second})
-	}
-}
-
-func (c *claims) needsFencing(m roll.Machine) bool {
-	n, name := c.Peers.ByUUID(string(m)), m.RemoteName()
-	return c.UsesFencing() && c.MayRunResources() && !c.Roll.IsPresent(m) &&
-		(n != nil && c.states.holdsManaged(n) || name != "" && len(c.Holders(name)) == 0 && !c.states.isGuest(name))
 }
 
 func (c *claims) explain(r *refusal) string {

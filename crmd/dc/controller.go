@@ -23,6 +23,7 @@ type Controller struct {
 	states      *nodeStates
 	writer      *writer
 	claims      *claims
+	obstacles   *obstacles
 	warnings    *warnings
 
 	published *wire.DCState // the state that was last sent to the members
@@ -37,6 +38,7 @@ func newController(c *view.Cluster) *Controller {
 	d.joins = newJoins(c, func() { d.published = nil })
 	d.fencer = &fencer{Cluster: c, joins: d.joins, states: s, transitions: t, writer: w, unfenceIDs: map[string]string{}}
 	d.claims = &claims{Cluster: c, states: s, transitions: t, unpacked: u, refused: map[claimKey]*refusal{}}
+	d.obstacles = &obstacles{Cluster: c, claims: d.claims, fencer: d.fencer, states: s}
 	d.joins.states, d.joins.transitions, d.joins.writer = s, t, w
 	s.joins, s.transitions, s.writer = d.joins, t, w
 	t.claims, t.fencer, t.joins, t.states, t.warnings, t.writer = d.claims, d.fencer, d.joins, s, d.warnings, w
@@ -81,6 +83,7 @@ func (d *Controller) Proceed() {
 	d.transitions.markGuestsDown()
 	d.states.verifyCIB()
 	d.transitions.followCIBCheck()
+	d.obstacles.proceed()
 	d.fencer.proceed()
 	d.claims.proceed()
 	d.transitions.maybeRunScheduler()

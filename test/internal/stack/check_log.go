@@ -38,7 +38,7 @@ func (c *controller) noteLog(a step.Log) {
 		if m := fencingCauseText.FindStringSubmatch(text); m != nil && m[2] != "no reason given" {
 			w.promise.noteLogged(placement{m: w.machine(m[1])})
 		}
-	case strings.HasPrefix(a.Msg, "fencing an absent node"):
+	case strings.HasPrefix(a.Msg, "fencing a node that may be running"):
 		name, _ := a.Attrs[1].(string)
 		w.promise.noteLogged(placement{m: w.machine(name)})
 	case a.Msg == "cannot manage resources; asking for this node to be fenced":
