@@ -60,12 +60,11 @@ func (op Op) Holds() []hold.Hold {
 	return nil
 }
 
-// Found returns the holds that the result of a probe or a recurring monitor calls for. An error counts as a finding, unless the
-// scheduler ignores it and would therefore never stop the resource.
+// Found returns the holds that the result of a probe or a recurring monitor calls for. An error of a recurring monitor
+// counts as a finding, unless the scheduler ignores it and would therefore never stop the resource.
 func (res Result) Found() []hold.Hold {
 	isError := res.Status == StatusTimeout || res.Status == StatusDone && res.ExitCode != outcome.NotRunning
-	isIgnored := res.Op.Params["CRM_meta_on_fail"] == "ignore" ||
-		res.Op.Interval == 0 && (res.ExitCode == outcome.NotInstalled || res.ExitCode == outcome.InvalidParam)
+	isIgnored := res.Op.Interval == 0 || res.Op.Params["CRM_meta_on_fail"] == "ignore"
 	if res.Op.Action != "monitor" || !res.Op.Agent.HasHolds() || !res.ShowsActive() && (!isError || isIgnored) {
 		return nil
 	}

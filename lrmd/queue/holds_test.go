@@ -88,6 +88,7 @@ func TestHoldsFollowOperations(t *testing.T) {
 		"monitor, exit 1":                                     "",
 		"monitor, exit 8":                                     "AP",
 		"monitor recurring, exit 0":                           "A",
+		"monitor recurring, exit 5":                           "A",
 		"monitor, start, cancel start":                        "",
 		"monitor, start, exit 0, disown":                      "A",
 		"monitor recurring, disown, exit 0":                   "",

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/conformance"
@@ -18,7 +19,11 @@ import (
 func TestProtobufConversionKeepsEveryField(t *testing.T) {
 	var s lrmd.Snapshot
 	conformance.Fill(reflect.ValueOf(&s).Elem())
-	if d := cmp.Diff(s, ToSnapshot(FromSnapshot(s))); d != "" {
+	// A permit travels beside its operation, and only in a request.
+	if d := cmp.Diff(s, ToSnapshot(FromSnapshot(s)), cmpopts.IgnoreFields(lrmd.Op{}, "Permit")); d != "" {
 		t.Error(d)
+	}
+	if p := s.Results[0].Op.Permit; ToPermit(FromPermit(p)) != p {
+		t.Errorf("the permit %v changes", p)
 	}
 }
