@@ -20,14 +20,17 @@ if ! git -c safe.directory='*' archive --output "$old/release.tar" "$release"; t
 fi
 tar -C "$old" -xf "$old/release.tar"
 
-buf breaking --against "$old"
+status=0
+buf breaking --against "$old" >"$old/changes" || [ $? -eq 100 ] # 100 means that buf has found changes.
+if sed 's/:[0-9]*:[0-9]*:/: /' "$old/changes" | grep -vFxf test/api/accepted.txt >&2; then
+	status=1
+fi
 
 packages=$(sed -n '/^## Packages/,/^## /s/^|.*| \(`.*`\) |$/\1/p' "$old/docs/operations/api.md" | tr -d '`,')
 if [ -z "$packages" ]; then
 	echo "$0: found no packages in the first table of docs/operations/api.md" >&2
 	exit 2
 fi
-status=0
 for package in $packages; do
 	(cd "$old" && apidiff -w "$old/api" "./$package")
 	apidiff -incompatible "$old/api" "./$package" >"$old/changes"
