@@ -37,6 +37,7 @@ type confirmation struct {
 	// ring in which it has entered since.
 	stay, returnedIn uint64
 	hasLeftRing      bool
+	wasAbsent        bool // a ring has formed without the target, which a mere restart of its messaging daemon does not cause
 	// absence is since when this node has had quorum without the target's controller, and absenceRing is the ring of that time.
 	absence     peer.Mark
 	absenceRing messaging.RingID
@@ -66,6 +67,7 @@ func (r *Runner) observeTarget(j *job) {
 	}
 	// A machine that was switched off leaves the ring in time. One that leaves later may have survived, and have been cut off.
 	isInTime := j.Phase < fencing.Acted || r.Now.Mono < j.actedAt+r.LossDetectionLimit()
+	j.wasAbsent = j.wasAbsent || !n.Ring
 	j.hasLeftRing = j.hasLeftRing || isInTime && (!n.Ring || n.JoinedRing != j.stay)
 	// The wait begins again in a new ring unless a majority has stayed, because the target may have had quorum in between.
 	hasStayed := func(id messaging.NodeID) bool {
@@ -127,7 +129,8 @@ func (r *Runner) isHarmless(j *job, n *peer.Node) bool {
 		return false
 	}
 	// A client needs the machine to be gone, because it may depend on programs that the cluster does not control.
-	return j.hasLeftRing && !n.Ring || j.Job.IsPlanned() && (hasStopped || j.fencesItself())
+	mayHaveRebooted := j.wasAbsent && j.Job.Action != "off"
+	return j.hasLeftRing && (!n.Ring || mayHaveRebooted) || j.Job.IsPlanned() && (hasStopped || j.fencesItself())
 }
 
 // hasComeBack reports whether the target has a new controller that has given a sign of life since the devices answered. One

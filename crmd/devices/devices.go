@@ -37,6 +37,7 @@ func (d *Devices) Configured() {
 	d.keys.configured = nil
 	d.scheduleDeviceChecks()
 	d.configureEvidence()
+	d.objectToOutdatedJobs()
 }
 
 // SetNodeList handles a change of the nodelist.
@@ -48,6 +49,7 @@ func (d *Devices) SetNodeList(list step.NodeList) {
 func (d *Devices) OnStatus(s fencing.Status) {
 	d.noteOwnStatus(s)
 	d.noteJob(s)
+	d.objectToOutdatedJobs()
 }
 
 // AccessChecked handles a device's answer about a node's access to its disks.

@@ -47,6 +47,7 @@ type job struct {
 	orderedAt time.Duration
 	dueAt     time.Duration // when the next step may run
 	recall    string        // why the DC has withdrawn the job, or ""
+	objection string        // why another member considers the devices outdated, or ""
 	// isHeard is set once the group has delivered the announcement that the devices begin. This controller has then read all
 	// earlier events, even if it was paused.
 	isHeard bool
@@ -75,8 +76,23 @@ func (r *Runner) OnOrder(from messaging.MemberID, order fencing.Job) {
 // OnRecall handles the DC's withdrawal of a job. It comes too late once a device has acted.
 func (r *Runner) OnRecall(from messaging.MemberID, recall *wire.FenceRecall) {
 	for _, j := range r.jobs {
-		if from == r.DC && j.Job.ID == recall.ID {
+		if from == r.DC && j.Job.ID == recall.ID && !recall.IsOutdated {
 			j.recall = recall.Why
+		}
+		if recall.IsOutdated && j.Job.ID == recall.ID {
+			j.objection = recall.Why
+		}
+	}
+}
+
+// objectToOutdatedJobs tells other runners that their devices have changed. A runner whose CIB daemon hangs cannot see that.
+func (r *Runner) objectToOutdatedJobs() {
+	for _, s := range r.Fences.Jobs() {
+		if s.Phase != fencing.Running || s.Job.Action == "on" || s.Job.Runner == r.Member || r.Epoch().Compare(s.Job.Version) <= 0 {
+			continue
+		}
+		if _, why := r.findLevel(s.Job); why != "" {
+			r.Send(&wire.Message{FenceRecall: &wire.FenceRecall{ID: s.Job.ID, Why: why, IsOutdated: true}})
 		}
 	}
 }
@@ -189,7 +205,7 @@ func (r *Runner) accept(j *job) error {
 // findLevel returns the devices of an order, or why this node's configuration differs from it. With other parameters, a device
 // could switch off the wrong machine and report success. With another level, one of two power supplies could stay on.
 func (r *Runner) findLevel(order fencing.Job) (level []fencing.Device, why string) {
-	devices := r.Devices(r.Cfg.Name)
+	devices := r.Devices(r.Peers.Get(order.Runner.Node).Name)
 	for i, id := range order.Devices {
 		at := slices.IndexFunc(devices, func(d fencing.Device) bool { return d.ID == id })
 		if at < 0 || i >= len(order.Digests) || devices[at].Digest() != order.Digests[i] {
@@ -374,8 +390,8 @@ func (r *Runner) finishSteps(j *job) error {
 	if r.checkOwnAccess(j) {
 		return nil
 	}
-	if _, why := r.findLevel(j.Job); why != "" && j.Job.Action != "on" {
-		return errors.New(why) // The change may have corrected a wrong outlet.
+	if _, why := r.findLevel(j.Job); cmp.Or(why, j.objection) != "" && j.Job.Action != "on" {
+		return errors.New(cmp.Or(why, j.objection)) // The change may have corrected a wrong outlet.
 	}
 	if err := r.checkTerms(j); err != nil {
 		return err

@@ -144,7 +144,11 @@ type Shutdown struct{ To messaging.NodeID }
 
 // A FenceRecall asks the runner of a job to start no further device. The job ends only with the runner's announcement, because
 // a device may have started.
-type FenceRecall struct{ ID, Why string }
+type FenceRecall struct {
+	ID, Why string
+	// IsOutdated is set by any member whose configuration is newer than the job's, and has other devices for it.
+	IsOutdated bool
+}
 
 // A FenceHistory sends the fencing history to nodes that have just joined.
 type FenceHistory struct {
