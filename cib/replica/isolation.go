@@ -78,7 +78,7 @@ func (c *Core) noteAssurance() {
 	}
 }
 
-// assureWrites gives the writes of an isolated replica their full rank once they are known to conflict with no acknowledged change.
+// assureWrites restores the full rank of an isolated replica's writes once they are known to conflict with no acknowledged change.
 func (c *Core) assureWrites() {
 	if c.isComplete() && c.record.Assured != nil {
 		c.record.Assured = nil

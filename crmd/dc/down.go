@@ -21,7 +21,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file makes the status section show what the roll call knows about absent machines. Nothing flows the other way.
+// This file makes the status section show what the roll call knows about absent machines.
+// It also declares stopped guests down, and unseen nodes if startup fencing is off.
 
 // markDown records in the CIB that a cluster node has been fenced.
 func (s *nodeStates) markDown(n *peer.Node, then func(error)) {
@@ -129,7 +130,7 @@ func (s *nodeStates) guests() map[string]string {
 
 func (s *nodeStates) isGuest(name string) bool { return s.guests()[name] != "" }
 
-// declareStoppedGuests tells the roll call that a guest holds nothing while no machine holds its container.
+// declareStoppedGuests records in the roll call that a guest holds nothing while no machine holds its container.
 func (s *nodeStates) declareStoppedGuests() {
 	guests := s.guests()
 	if !s.Roll.IsOpen() || len(guests) == 0 {

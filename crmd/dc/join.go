@@ -250,7 +250,7 @@ func (j *joins) rejoinAll() {
 // hungControllerLimit is how long the service manager lets a controller hang before restarting it.
 const hungControllerLimit = 20 * time.Second
 
-// onJoinTimeout gives each member that has not completed its join a last deadline. The extra time lets the service manager restart
+// onJoinTimeout sets a last deadline for each member that has not completed its join. The extra time lets the service manager restart
 // a hung controller, and the ring form again.
 func (j *joins) onJoinTimeout() {
 	for _, m := range j.pendingJoins(join.Welcomed, join.Integrated, join.Finalized) {

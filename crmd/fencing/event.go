@@ -17,7 +17,7 @@ const (
 	StateFailed  = "failed"
 )
 
-// An Event is one entry of the fencing history. It is no proof that its target is down now; only the roll call knows that.
+// An Event is one entry of the fencing history. It does not prove that its target is down now; only the roll call knows that.
 type Event struct {
 	ID, Target, Action, Device, Client, Origin, Delegate, State, Why string
 	Completed                                                        time.Time

@@ -63,7 +63,7 @@ func (g *Guard) CheckLease() {
 func (g *Guard) MayBeTrusted() bool { return g.hasLease() || !g.lapsesWithLease() }
 
 // ProveQuorum reports whether echoes prove that the ring was intact and had quorum at the given time or later. The quorum view
-// lags behind the ring, so it is no proof. Once that time has come, the method requests the echoes that are missing.
+// lags behind the ring, so it cannot prove that. Once that time has come, the method requests the echoes that are missing.
 func (g *Guard) ProveQuorum(at time.Duration) bool {
 	if g.lease.from < at && g.Now.Mono >= at {
 		g.requestEcho()

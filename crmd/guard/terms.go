@@ -129,7 +129,7 @@ func (g *Guard) MayDepart() bool {
 // Depart fills in what becomes of the watchdog and the SBD watcher when the controller exits. They stay in force if this node
 // leaves resources running while it still owes terms.
 func (g *Guard) Depart(exit *step.LeaveGroup) {
-	// A service that was started by hand is no hold. The absent nodes do not hear this node leave, and fence it later. No pill counts
+	// A service that was started by hand has no hold. The absent nodes do not hear this node leave, and fence it later. No pill counts
 	// then, because a detached node frees its SBD slot.
 	exit.Detached = g.isDetaching || g.hadUnmanaged && !g.Roll.IsOpen()
 	var owed terms.Terms

@@ -63,7 +63,7 @@ func (m *Member) IsUsable(g *Grant) (bool, error) {
 	return m.table.isStored(g.awaits), nil
 }
 
-// Decline gives up a grant whose permit has not been passed to the executor.
+// Decline releases a grant whose permit has not been passed to the executor.
 func (m *Member) Decline(g *Grant) {
 	resource := g.claim.Hold.Resource
 	if m.accounts[g.claim.Machine] == g.account {

@@ -86,7 +86,7 @@ type Claim struct {
 	// Limit is the number of machines that may have the hold. For a promotion, all instances of a clone count together.
 	// All members must reach the same verdict, so they use this value instead of their own configuration.
 	Limit int
-	// Peer is the other end of a live migration, whose hold does not count. The source's outgoing hold is claimed by the
+	// Peer is the other end of a live migration, whose hold is ignored. The source's outgoing hold is claimed by the
 	// member that speaks for the target, after the target's executor has pinned the resource.
 	Peer Machine `codec:",omitempty"`
 	// IgnoresAbsent is set for a resource that does not require fencing. Only the holds of members count then, and the

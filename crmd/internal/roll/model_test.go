@@ -322,7 +322,7 @@ func (m model) outwait(s *modelState, node int) bool {
 	return true
 }
 
-// renew gives a node its lease back. That takes an echo through the group, so the node has seen all rounds so far.
+// renew restores the lease of a node. That takes an echo through the group, so the node has seen all rounds so far.
 func (m model) renew(s *modelState, node int) bool {
 	for i := range s.live {
 		if s.rounds[i].awaited.has(node) && m.mutant != leaseComesEarly {

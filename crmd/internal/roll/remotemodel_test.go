@@ -306,20 +306,20 @@ func (m remoteModel) toggleContainer(s *remoteState) bool {
 	return m.publish(s, 0, containerReleased, containerReleased)
 }
 
-// A fate says what happens to a member between two rounds.
-type fate string
+// An outcome says what happens to a member between two rounds.
+type outcome string
 
 const (
-	stays    fate = "stays"
-	restarts fate = "restarts its controller"
-	reboots  fate = "reboots"
-	staysOut fate = "is out"
+	stays    outcome = "stays"
+	restarts outcome = "restarts its controller"
+	reboots  outcome = "reboots"
+	staysOut outcome = "is out"
 )
 
 // changeRound opens the next round. The members have dropped whatever they had not read.
-func (m remoteModel) changeRound(s *remoteState, fates [2]fate) bool {
+func (m remoteModel) changeRound(s *remoteState, outcomes [2]outcome) bool {
 	s.table, s.holder, s.hasReported = unknown, -1, false
-	for i, f := range fates {
+	for i, f := range outcomes {
 		c := &s.members[i]
 		next := remoteMember{isOut: f == staysOut, seesContainer: s.hasContainer && f != staysOut}
 		if c.permit == advanced {
@@ -367,11 +367,11 @@ func (m remoteModel) search() explore.Result {
 	} else {
 		add("advances its fencing", m.advanceJob)
 	}
-	for _, first := range []fate{stays, restarts, reboots} {
-		for _, second := range []fate{stays, restarts, reboots, staysOut} {
+	for _, first := range []outcome{stays, restarts, reboots} {
+		for _, second := range []outcome{stays, restarts, reboots, staysOut} {
 			steps = append(steps, explore.Step[remoteState]{
 				Name: fmt.Sprintf("a round opens: member 0 %s, member 1 %s", first, second),
-				Take: func(s *remoteState) bool { return m.changeRound(s, [2]fate{first, second}) },
+				Take: func(s *remoteState) bool { return m.changeRound(s, [2]outcome{first, second}) },
 			})
 		}
 	}

@@ -42,7 +42,7 @@ type Kind uint8
 
 // These are the kinds of message.
 const (
-	// Announce gives the sender's Terms to the nodes in To. It is valid only in its Round, because a node that has sent
+	// Announce carries the sender's Terms to the nodes in To. It is valid only in its Round, because a node that has sent
 	// Forgot and restarted would otherwise store terms that are no longer owed to it.
 	Announce Kind = iota + 1
 	// Stored tells the node in To that the announcement with the given ID is on the sender's disk.
